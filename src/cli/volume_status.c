@@ -132,7 +132,7 @@ static void add_basics(struct cli *c, struct table *t, const struct volume *v)
                                nonull(v->failure)));
     for (size_t i = 0; i < v->copies.n; i++)
         table_row(
-            t, uuid_eq(&v->kept_on, &v->copies.items[i]) ? "Kept Copy On Node" : "Old Copy On Node",
+            t, volume_is_kept_on(v, &v->copies.items[i]) ? "Kept Copy On Node" : "Old Copy On Node",
             node_label_of(c, &names, UUID_Z(&v->copies.items[i]), &v->copies.items[i]));
     table_row(t, "Host Path", v->host_path);
 }

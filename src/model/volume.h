@@ -192,6 +192,12 @@ static inline bool volume_is_unchanged_on(const struct volume *v, const struct u
            isempty(v->conflict);
 }
 
+/* Returns whether the node's old copy is kept after a failed return. Any move may replace it. */
+static inline bool volume_is_kept_on(const struct volume *v, const struct uuid *node)
+{
+    return !uuid_is_zero(node) && uuid_eq(&v->kept_on, node);
+}
+
 /* Returns whether a transfer to the node may begin. A copy with other data has to be deleted first,
  * unless the transfer `may_replace` it. */
 static inline bool volume_may_go_to(const struct volume *v, const struct uuid *node,

@@ -140,7 +140,8 @@ bool state_move_may_transfer(const struct snap *v, const struct move *m,
     const struct node *target = state_get_node(v, &m->target_id);
     return volume && target && !target->outdated && uuid_eq(&volume->node_id, &m->source_id) &&
            volume_may_go_to(volume, &target->id,
-                            m->cause == MOVE_RETURN && can_replace_copy(v, target)) &&
+                            (m->cause == MOVE_RETURN || volume_is_kept_on(volume, &target->id)) &&
+                                can_replace_copy(v, target)) &&
            (!volume_is_busy(volume) || volume_is_unchanged_on(volume, &target->id));
 }
 

@@ -275,7 +275,7 @@ static bool can_receive(const struct candidates *c, const struct node *n)
         if (uuid_eq(&c->avoided->items[i], &n->id))
             return false;
     OBJS_FOR (const struct volume, v, c->volumes)
-        if (volume_has_copy_on(v, &n->id))
+        if (volume_has_copy_on(v, &n->id) && !volume_is_kept_on(v, &n->id))
             return false;
     return smap_get(&n->attributes, "nomad.release");
 }
@@ -431,7 +431,7 @@ static int consider_node(const struct snap *snap, const struct node *n, struct c
         if ((!isempty(v->node_pool) && !node_in_pool(n, v->node_pool)) ||
             !fsm_may_use_node(snap, v->ns, n))
             return 0;
-        taken = taken || has_volume_named(snap, n, v->name) ||
+        taken = taken || (has_volume_named(snap, n, v->name) && !volume_is_kept_on(v, &n->id)) ||
                 state_reserves_volume_name(snap, &n->id, v);
     }
     const char *ns = ((const struct volume *)c->volumes.items[0])->ns;

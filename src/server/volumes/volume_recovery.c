@@ -621,7 +621,7 @@ static int choose_old_copy(struct arena *a, const struct snap *snap, struct volu
                            const struct holder *chosen, bool names_id, nsec_t now, struct err *err)
 {
     const struct node *own = state_get_node(snap, &v->node_id);
-    const bool is_kept = uuid_eq(&v->kept_on, &chosen->node->id);
+    const bool is_kept = volume_is_kept_on(v, &chosen->node->id);
     if (!isempty(v->unfinished))
         return err_set(err, -EINVAL, "the volume is being changed or moved: try again later");
     if (!chosen->report || (chosen->report->arriving && !is_kept))

@@ -101,7 +101,7 @@ static bool has_complete_copy(const struct node *n, const struct volume *v)
 static bool may_be_only_good_copy(const struct snap *snap, const struct volume *v,
                                   const struct node *n)
 {
-    return uuid_eq(&v->kept_on, &n->id) && has_complete_copy(n, v) && !has_healthy_user(snap, v);
+    return volume_is_kept_on(v, &n->id) && has_complete_copy(n, v) && !has_healthy_user(snap, v);
 }
 
 bool volume_copy_may_go(const struct snap *snap, const struct volume *v, const struct node *n)

@@ -12,13 +12,14 @@
 #include "tests/sim/server/moves.h"
 #include "tests/sim/server/moves_hosts.h"
 
-/* A purged node may come back with a copy of a volume that the servers have elsewhere by now. */
+/* A purged node may come back with a copy of a volume that the servers have elsewhere by now. A
+ * failed return keeps a copy too, of which they cannot know that no task has outdated it. */
 static bool is_spare_copy(const struct host *h, const struct volume_data *d)
 {
     cleanup_snap struct snap *snap = state_pin(h->w->v.state);
     const struct volume *v = state_get_volume(snap, &d->definition->id);
     const struct host *owner = v ? world_find_host(h->w, &v->node_id) : NULL;
-    return d->copies[h->number].is_arriving ||
+    return d->copies[h->number].is_arriving || (v && volume_is_kept_on(v, &h->id)) ||
            (d->orphaned_at && owner && owner != h && d->copies[owner->number].version == d->newest);
 }
 

@@ -74,6 +74,7 @@ struct node *mover_node(unsigned n)
     address->alias = "default";
     address->address = arena_printf(a, "192.0.2.%u", n);
     objs_add(a, &net->addresses, address);
+    smap_set(a, &x->attributes, VOLUME_STAGES_ATTRIBUTE, "true");
     objs_add(a, &x->resources->node_networks, net);
     x->resources->disk->mb = 10000;
     smap_set(a, &x->attributes, "nomad.release", "test");
@@ -196,7 +197,7 @@ static void delete_old_copies(void)
     const struct objs all = copy_table(TABLE_VOLUMES, &volume_schema);
     OBJS_FOR (const struct volume, v, all) {
         const struct uuid *node = v->copies.n && isempty(v->unfinished) ? v->copies.items : NULL;
-        if (!node || !is_up(node) || !is_up(&v->node_id) ||
+        if (!node || !is_up(node) || !is_up(&v->node_id) || volume_is_kept_on(v, node) ||
             state_move_keeps_copy(fx_snap(cluster.f), v, node))
             continue;
         offer_volume(node, v->name, NULL);

@@ -873,6 +873,24 @@ static void system_jobs_stay_on_a_draining_node_while_a_volume_arrives(void **st
     assert_string_equal(nodes_of("agent"), "2");
 }
 
+static void a_drain_takes_a_volume_to_the_copy_that_a_failed_return_has_kept(void **state)
+{
+    add_volume("db", 1);
+    hold_replacement(DB);
+    faults.transfers_fail = true;
+    fail_replacement();
+    run_for(10 * 60);
+    assert_int_equal(node_of_volume("db"), 2);
+    assert_true(has_old_copy("db", 1));
+    faults.transfers_fail = false;
+    set_drain(1, NULL);
+    set_eligibility(1, NODE_ELIGIBLE);
+    DRAIN(2, 0);
+    run_for(5 * 60);
+    assert_string_equal(nodes_of("web"), "1");
+    assert_false(has_old_copy("db", 1));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -927,6 +945,7 @@ int main(void)
         MOVE_TEST(a_crashed_service_starts_at_home_if_its_replacement_is_preempted),
         MOVE_TEST(a_service_returns_to_its_disk_after_a_long_outage_of_the_draining_node),
         MOVE_TEST(system_jobs_stay_on_a_draining_node_while_a_volume_arrives),
+        MOVE_TEST(a_drain_takes_a_volume_to_the_copy_that_a_failed_return_has_kept),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -51,8 +51,8 @@ static void read_volume(struct move_pass *p, struct active_move *am, const struc
         const struct host_volume *namesake =
             target ? omap_get(&target->host_volumes, v->name) : NULL;
         f->at_source++;
-        f->is_name_taken |=
-            namesake && !(am->m.cause == MOVE_RETURN && uuid_eq(&namesake->id, &v->id));
+        f->is_name_taken |= namesake && !volume_is_kept_on(v, &target->id) &&
+                            !(am->m.cause == MOVE_RETURN && uuid_eq(&namesake->id, &v->id));
         f->is_unreachable |= needs_copy && !node_is_up(am->source);
         f->is_unmeasured |= needs_copy && am->source && !p->preview &&
                             volume_awaits_measurement(am->source, v, p->now);
