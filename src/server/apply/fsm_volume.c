@@ -235,6 +235,19 @@ static struct uuids copies_except(struct fsm_apply *f, const struct volume *v,
     return others;
 }
 
+/* The old copies of a move belong together, so the failure of one transfer counts for all. */
+static bool has_failed_transfer(const struct fsm_apply *f, const struct volume *v)
+{
+    const struct move *m = state_move_of_volume(f->snap, v);
+    for (size_t i = 0; m && i < m->volumes.n; i++) {
+        const struct move_volume *each = m->volumes.items[i];
+        const struct volume *other = state_get_volume(f->snap, &each->id);
+        if (other && (other->failing_since || volume_is_kept_on(other, &v->node_id)))
+            return true;
+    }
+    return v->failing_since;
+}
+
 /* When a move ends, records its source, or its abandoned target, as a copy to delete. The source
  * has the current data until anything else happens to the volume. An old copy that a transfer is to
  * replace stays listed until that has succeeded. */
@@ -261,7 +274,7 @@ static void update_copies(struct fsm_apply *f, const struct volume *old, struct 
         v->unchanged_on = old->from_node;
         v->returned_at = is_returning || replaces ? f->cmd->now : 0;
         v->kept_on = (struct uuid){0};
-    } else if (replaces && old->failing_since) {
+    } else if (replaces && has_failed_transfer(f, old)) {
         v->kept_on = old->node_id;
     }
 }

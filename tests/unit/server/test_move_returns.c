@@ -891,6 +891,23 @@ static void a_drain_takes_a_volume_to_the_copy_that_a_failed_return_has_kept(voi
     assert_false(has_old_copy("db", 1));
 }
 
+/* Only the transfer of one volume fails, but their old copies belong together. */
+static void a_failed_return_keeps_the_old_copies_of_all_its_volumes(void **state)
+{
+    const struct uuid ids[] = {add_volume("db", 1)->id, add_volume("logs", 1)->id};
+    hold_replacement(DB MOUNT("logs"));
+    faults.transfers_hang = true;
+    fail_replacement();
+    struct volume v = *state_get_volume(fx_snap(cluster.f), &ids[0]);
+    assert_string_equal(v.unfinished, VOLUME_MOVE);
+    v.failure = "Input/output error";
+    v.failing_since = cluster.v.now;
+    store_volume(&v);
+    run_for(10 * 60);
+    assert_int_equal(node_of_volume("logs"), 2);
+    assert_true(has_old_copy("db", 1) && has_old_copy("logs", 1));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -945,6 +962,7 @@ int main(void)
         MOVE_TEST(a_crashed_service_starts_at_home_if_its_replacement_is_preempted),
         MOVE_TEST(a_service_returns_to_its_disk_after_a_long_outage_of_the_draining_node),
         MOVE_TEST(system_jobs_stay_on_a_draining_node_while_a_volume_arrives),
+        MOVE_TEST(a_failed_return_keeps_the_old_copies_of_all_its_volumes),
         MOVE_TEST(a_drain_takes_a_volume_to_the_copy_that_a_failed_return_has_kept),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
