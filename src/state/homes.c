@@ -154,21 +154,23 @@ bool state_home_keeps_volumes(const struct snap *v, const struct move *m)
 
 /* --- returns --- */
 
-const struct instance *state_pending_disk(const struct snap *v, const struct allocation *x)
+static const struct instance *find_disk_in_transfer(const struct snap *v,
+                                                    const struct allocation *x)
 {
     const struct instance *i = x && alloc_wants_data(x) ? state_instance_of(v, x) : NULL;
-    return i && state_disk_transfer(v, i) == TRANSFER_PENDING &&
-                   node_is_up(state_get_node(v, &i->disk->node_id))
-               ? i
-               : NULL;
+    return i && state_disk_transfer(v, i) == TRANSFER_PENDING ? i : NULL;
+}
+
+const struct instance *state_pending_disk(const struct snap *v, const struct allocation *x)
+{
+    const struct instance *i = find_disk_in_transfer(v, x);
+    return i && node_is_up(state_get_node(v, &i->disk->node_id)) ? i : NULL;
 }
 
 bool state_drain_awaits_disk(const struct snap *v, const struct allocation *x, nsec_t now)
 {
-    const struct instance *i = x && alloc_wants_data(x) ? state_instance_of(v, x) : NULL;
-    const struct node *n = i && state_disk_transfer(v, i) == TRANSFER_PENDING
-                               ? state_get_node(v, &i->disk->node_id)
-                               : NULL;
+    const struct instance *i = find_disk_in_transfer(v, x);
+    const struct node *n = i ? state_get_node(v, &i->disk->node_id) : NULL;
     return n && uuid_eq(&n->id, &x->node_id) && drain_has_time(n, now);
 }
 

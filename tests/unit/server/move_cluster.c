@@ -2,8 +2,8 @@
 #include "tests/unit/server/move_cluster.h"
 
 #include "model/migration.h"
-#include "server/apply/restore.h"
 #include "server/controllers/moves/moves.h"
+#include "tests/unit/server/restoring.h"
 
 enum { NODES_MAX = 9 };
 
@@ -141,26 +141,12 @@ struct volume *add_volume(const char *name, unsigned node)
     return v;
 }
 
-static int append_to_buf(void *buf, const void *p, size_t n)
-{
-    buf_add(buf, p, n);
-    return 0;
-}
-
 void restore_snapshot(void)
 {
-    cleanup_buf struct buf b = {0};
     controller_stop(controller);
     scheduling_stop(cluster.s);
     pass_seconds(1);
-    assert_int_equal(state_write(fx_snap(cluster.f), append_to_buf, &b), 0);
-    struct restore_part part = {.last = true, .data = buf_str(&b)};
-    const struct command c = {.type = CMD_RESTORE,
-                              .version = COMMAND_VERSION,
-                              .now = cluster.v.now,
-                              .restore.part = &part};
-    assert_true(restore_apply(&(struct restoring){0}, cluster.f->st, cluster.v.index + 1, &c,
-                              &(struct fsm_result){0}, &cluster.v.index));
+    cluster.v.index = restore_own_snapshot(cluster.f, cluster.v.index, cluster.v.now);
     scheduling_start(cluster.s);
     controller_start(controller);
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Volumes after a snapshot of the servers was restored. The nodes are a mock. */
 #include "server/apply/fsm_volumes.h"
-#include "server/apply/restore.h"
 #include "tests/unit/cmocka_all.h"
+#include "tests/unit/server/restoring.h"
 #include "tests/unit/server/volume_mock.h"
 
 /* The times at which nodes got the volume. The snapshot is saved at SAVED. */
@@ -116,22 +116,9 @@ static void finish_move(struct srv *x)
     store(x, VOLUME_OP_SET, v);
 }
 
-static int to_buf(void *arg, const void *p, size_t n)
-{
-    buf_add(arg, p, n);
-    return 0;
-}
-
 static void restore(struct srv *x)
 {
-    cleanup_buf struct buf b = {0};
-    struct restoring r = {0};
-    struct fsm_result res = {0};
-    assert_int_equal(state_write(fx_snap(x->f), to_buf, &b), 0);
-    struct restore_part p = {.last = true, .data = buf_str(&b)};
-    const struct command c = {
-        .type = CMD_RESTORE, .version = COMMAND_VERSION, .now = RESTORED, .restore.part = &p};
-    assert_true(restore_apply(&r, x->f->st, x->f->index + 1, &c, &res, &x->f->index));
+    x->f->index = restore_own_snapshot(x->f, x->f->index, RESTORED);
     x->v.now = RESTORED;
     sync_index(x);
 }
