@@ -198,6 +198,12 @@ static inline bool volume_is_kept_on(const struct volume *v, const struct uuid *
     return !uuid_is_zero(node) && uuid_eq(&v->kept_on, node);
 }
 
+/* Returns whether the volume is on its way to a node that still has an old copy of it. */
+static inline bool volume_is_replacing_copy(const struct volume *v)
+{
+    return streq(v->unfinished, VOLUME_MOVE) && volume_has_copy_on(v, &v->node_id);
+}
+
 /* Returns whether a transfer to the node may begin. A copy with other data has to be deleted first,
  * unless the transfer `may_replace` it. */
 static inline bool volume_may_go_to(const struct volume *v, const struct uuid *node,

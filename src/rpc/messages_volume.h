@@ -38,9 +38,12 @@ struct node_volume_args {
     /* An old copy is replaced in three steps. .Fill with `stage` stores the data beside it. With
      * `from_stage`, .Create then marks the copy as arriving, and .Fill unpacks those data. */
     bool stage, from_stage;
-    /* A volume that has arrived is guarded against a replacement of its directory. .Usage refuses
-     * any other directory with `must_be_original`, and ends the guard with `drops_copy`. */
+    /* Both copies of a moving volume are guarded against a replacement of their directories by
+     * empty ones. `must_be_original` refuses one with files too, and `drops_copy` ends the guard.
+     */
     bool must_be_original, drops_copy;
+    bool vouches; /* Another copy may be given up for this one, so .Usage checks it with any plugin.
+                   */
 };
 /* The request of ClientHostVolume.Data, which streams a volume's content from its node, and of
  * HostVolume.CheckMove. */

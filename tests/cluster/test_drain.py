@@ -463,6 +463,30 @@ def test_a_directory_that_was_replaced_does_not_return_over_the_old_copy(agents)
 
 
 @pytest.mark.extended
+def test_a_volume_returns_although_its_old_copy_is_lost(agents):
+    server, two, three = agents
+    send_volume_to_failing_node(server, two, three)
+    two.host.run("rm", "-r", volume_directories(two)[0].removesuffix("/runs"))
+    three.host.run("touch", "/tmp/must-fail")
+    wait_until(lambda: runs_on(two) == "run\n" * 3)
+    three.host.run("rm", "/tmp/must-fail")
+
+
+@pytest.mark.extended
+def test_an_old_copy_that_was_replaced_does_not_become_the_volume(pool):
+    server, two, three = fleet.start(pool.hosts(3))
+    send_volume_without_disk(server, two, three)
+    directory = volume_directories(two)[0].removesuffix("/runs")
+    two.host.run("sh", "-c", f"rm -r {directory}; mkdir {directory}")
+    three.host.cut()
+    volume = "/v1/volume/host/" + directory.rpartition("/")[2]
+    wait_until(lambda: "by an empty directory" in server.get(volume).get("Failure", ""))
+    assert "by an empty directory" in server.cli("job", "why", "keeps", check=False).stdout
+    three.host.heal()
+    assert not volume_directories(two) and volume_directories(three)
+
+
+@pytest.mark.extended
 def test_a_service_that_fails_elsewhere_returns_to_its_sticky_disk(agents):
     server, two, three = agents
     spare = node_of(server, three)["ID"]

@@ -12,6 +12,7 @@
 #include "client/volume/volume_receive.h"
 #include "client/volume/volumes.h"
 #include "model/volume.h"
+#include "model/volume_size.h"
 #include "rpc/messages_volume.h"
 
 struct client_volumes {
@@ -188,6 +189,9 @@ void client_volume_usage(void *impl, struct rpc_call *call)
     if (args->returned_at && !args->arriving) /* This copy is the volume again. */
         volume_receive_cancel(&c->env, &args->id);
     if (args->remove_marker && client_volume_check_unused(c, &args->id, &why) < 0)
+        rpc_fail(call, 409, "%s", why.text);
+    else if (args->vouches && !volume_plugin_is_measured(args->plugin_id) &&
+             volume_manager_check_directory(c->env.volumes, &args->id, &why) < 0)
         rpc_fail(call, 409, "%s", why.text);
     else
         volume_manager_call(c->env.volumes, MANAGER_OP_USAGE, call);

@@ -104,19 +104,21 @@ static int http_code_of(int error)
     return error == -EINVAL || error == -EOPNOTSUPP ? 400 : 500;
 }
 
-/* The directory of a built-in backend is identified from its arrival until the servers give up the
- * volume's old copy. That copy must not be lost for a directory that has replaced the new one. */
+/* While a volume has two copies, each node identifies its directory, so that neither copy is given
+ * up for a directory that has replaced the other. External plugins are always checked. */
 static int check_guarded_directory(const struct volume_change *ch, struct err *err)
 {
-    const bool vouches = ch->op == MANAGER_OP_CREATE || ch->redefines || ch->remove_marker;
-    return vouches && ch->want->inode && !ch->want->arriving
+    const bool is_filled = ch->op == MANAGER_OP_CREATE && ch->want->arriving;
+    return ch->want->inode && !is_filled &&
+                   (ch->op == MANAGER_OP_CREATE || ch->op == MANAGER_OP_USAGE)
                ? volume_check_original(ch->want, ch->must_be_original, err)
                : 0;
 }
 
+/* A move begins on its target with the creation, and on its source with the search for a marker. */
 static int update_guard(struct volume_change *ch)
 {
-    const bool begins = ch->op == MANAGER_OP_CREATE && ch->want->arriving;
+    const bool begins = (ch->op == MANAGER_OP_CREATE && ch->want->arriving) || ch->remove_marker;
     if (begins || ch->drops_copy || ch->op == MANAGER_OP_RESTORE)
         ch->want->inode = ch->want->birth_time = 0;
     return begins ? volume_verify(ch->want, ch->result.path, &ch->err) : 0;
@@ -284,7 +286,7 @@ static int apply_result(struct volume_change *ch)
 static bool changes_record(const struct volume_change *ch)
 {
     return plans[ch->op].after == VOLUME_PHASE_READY ||
-           (ch->op == MANAGER_OP_USAGE && ch->redefines);
+           (ch->op == MANAGER_OP_USAGE && (ch->redefines || ch->remove_marker));
 }
 
 /* Returns true if the record is being written. After an error the record returns to its previous

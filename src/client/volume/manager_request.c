@@ -80,6 +80,15 @@ static void merge_definition(struct volume_record *all, const struct volume_reco
     all->arriving &= w->arriving;
 }
 
+/* An old copy whose directory is lost makes way for the data that are coming. */
+static void begin_anew(struct volume_change *ch, struct volume_record *all)
+{
+    all->phase = ch->volume->record->phase = VOLUME_PHASE_CREATING;
+    all->arriving = true;
+    all->since = ch->want->since;
+    all->inode = all->birth_time = 0;
+}
+
 /* Merges the request into the existing record. Fields that the request omits stay as they are. */
 static int merge_request(struct volume_change *ch)
 {
@@ -108,6 +117,9 @@ static int merge_request(struct volume_change *ch)
         all->host_path = path;
     if (ch->redefines)
         merge_definition(all, w);
+    if (ch->op == MANAGER_OP_CREATE && ch->is_requested && w->arriving && !ch->must_exist &&
+        !ch->volume->available && ch->volume->is_missing)
+        begin_anew(ch, all);
     if (ch->from_stage) {
         all->arriving = true;
         all->since = w->since;

@@ -22,8 +22,8 @@ struct volume_record {
     struct smap parameters;
     int64_t phase; /* enum volume_phase */
     const char *snapshot;
-    /* These identify the directory of a plugin's or a registered volume, or of one that has arrived
-     * and still has an old copy. They are 0 otherwise. See volume_verify(). */
+    /* These identify the directory of a plugin's or a registered volume, or of one that a move
+     * has given a second copy. They are 0 otherwise. See volume_verify(). */
     int64_t inode, birth_time;
     /* The node itself does not need the remaining members. Servers use them to recover the volume
      * after restoring a snapshot that is older than the volume or its last move. See struct

@@ -126,6 +126,12 @@ static bool is_request_stuck(const struct work *w, const struct snap *snap, cons
            w->s->env->mono(w->s->env) > w->sent_at + OTHER_NODE_TIMEOUT;
 }
 
+/* Such a transfer rests, so that an operator can choose the old copy. */
+static bool has_lost_source(const struct snap *snap, const struct volume *v)
+{
+    return volume_is_replacing_copy(v) && !node_is_up(state_get_node(snap, &v->from_node));
+}
+
 static void resume_volume(struct server *s, const struct snap *snap, const struct volume *v)
 {
     const struct uuid *copy = find_obsolete_copy(snap, v);
@@ -138,11 +144,17 @@ static void resume_volume(struct server *s, const struct snap *snap, const struc
     } else if (w && w->request && (aborts || is_request_stuck(w, snap, v))) {
         w->error_saved |= aborts; /* The cancellation is no failure of the volume. */
         rpc_cancel(w->request);
+    } else if (w && w->request && (w->step == STEP_SEEK || w->step == STEP_STAGE) &&
+               has_lost_source(snap, v)) {
+        w->code = err_set(&w->err, 503, "the node that has its data is down");
+        rpc_cancel(w->request);
     }
     if (v->unconfirmed || (w && (!aborts || volume_work_find(s, &v->id))))
         return;
     if (aborts)
         abort_move(s, v, failed);
+    else if (has_lost_source(snap, v) && v->failing_since)
+        return;
     else if (responsible_node(snap, v))
         resume_operation(s, v);
     else if (copy || volume_awaits_confirmation(snap, v))

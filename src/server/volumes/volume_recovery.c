@@ -620,9 +620,11 @@ static int refuse_partial_copy(const struct uuid *id, struct err *err)
 static int choose_old_copy(struct arena *a, const struct snap *snap, struct volume *v,
                            const struct holder *chosen, bool names_id, nsec_t now, struct err *err)
 {
-    const struct node *own = state_get_node(snap, &v->node_id);
-    const bool is_kept = volume_is_kept_on(v, &chosen->node->id);
-    if (!isempty(v->unfinished))
+    const bool is_coming = volume_is_replacing_copy(v) && uuid_eq(&v->node_id, &chosen->node->id);
+    const struct uuid holder = is_coming ? v->from_node : v->node_id;
+    const struct node *own = state_get_node(snap, &holder);
+    const bool is_kept = is_coming || volume_is_kept_on(v, &chosen->node->id);
+    if (!isempty(v->unfinished) && (!is_coming || node_is_up(own)))
         return err_set(err, -EINVAL, "the volume is being changed or moved: try again later");
     if (!chosen->report || (chosen->report->arriving && !is_kept))
         return err_set(err, -EINVAL, "the node's copy is from an unfinished move");
@@ -644,7 +646,7 @@ static int choose_old_copy(struct arena *a, const struct snap *snap, struct volu
                        "had left the node. To use it, and to delete the newer one if its node "
                        "returns, add `id = \"%s\"`",
                        UUID_Z(&v->id));
-    if (add_copy(a, v, &v->node_id) < 0)
+    if (add_copy(a, v, &holder) < 0)
         return err_set(err, -ENOMEM, "out of memory");
     confirm_on_node(v, chosen);
     v->returned_at = now;

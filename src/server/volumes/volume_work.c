@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "model/migration.h"
+#include "model/volume_size.h"
 #include "server/apply/fsm_volumes.h"
 #include "server/apply/volume_rules.h"
 #include "server/controllers/controller.h"
@@ -279,7 +280,7 @@ static bool is_new_snapshot(const struct work *w, const struct volume_snapshot *
     cleanup_snap struct snap *snap = state_pin(w->s->state);
     const struct volume_report *source =
         volume_report_of(state_get_node(snap, &w->v->from_node), &w->v->id);
-    return volume_has_copy_on(w->v, &w->v->node_id) && source && s->create_time > source->since;
+    return volume_is_replacing_copy(w->v) && source && s->create_time > source->since;
 }
 
 /* Snapshots share unchanged data with their predecessor. So each is copied into the volume and
@@ -372,7 +373,7 @@ static enum step step_after_description(struct work *w, const struct node_volume
 }
 
 /* Without a record or a directory there is no copy, and a plugin could only delete shared data. A
- * copy that the volume has left because it was unavailable is forgotten in the same way. */
+ * copy that is unavailable is forgotten in the same way, unless its plugin may yet recover. */
 static bool finds_no_copy(const struct work *w, const struct rpc_call *call)
 {
     if (w->step != STEP_MATCH || !call->code)
@@ -380,8 +381,8 @@ static bool finds_no_copy(const struct work *w, const struct rpc_call *call)
     cleanup_snap struct snap *snap = state_pin(w->s->state);
     const struct volume_report *r = volume_report_of(state_get_node(snap, &w->copy_on), &w->v->id);
     return (call->code == 404 && strstr(call->err.text, "unknown volume")) ||
-           (w->v->returned_at && r && !isempty(r->failure) &&
-            strstr(call->err.text, "is unavailable on its node"));
+           ((w->v->returned_at || volume_plugin_is_measured(w->v->plugin_id)) && r &&
+            !isempty(r->failure) && strstr(call->err.text, "is unavailable on its node"));
 }
 
 static void on_node_response(struct rpc_call *call)
@@ -408,6 +409,8 @@ static void on_node_response(struct rpc_call *call)
     }
     if (w->o.type == VOLUME_ADOPT) {
         w->step = call->code ? STEP_END : step_after_description(w, reply);
+    } else if (w->step == STEP_INSPECT) {
+        w->step = call->code ? STEP_END : STEP_FOUND;
     } else if (w->step == STEP_VERIFY) {
         w->inode = reply->inode;
         w->birth_time = reply->birth_time;
@@ -524,13 +527,18 @@ static int add_step_arguments(const struct work *w, struct arena *arena, struct 
     case STEP_VERIFY: /* The target of a move learns of its success before the source is deleted. */
         a->returned_at = stored_return_time(w);
         a->drops_copy = w->v->copies.n <= 1 && may_drop_copy(w);
+        a->vouches = true;
         return add_definition(w, arena, a);
+    case STEP_INSPECT:
+        a->vouches = true;
+        return 0;
     case STEP_EXECUTE:
         a->describe = w->o.type == VOLUME_ADOPT;
         a->must_exist = w->o.type == VOLUME_TRANSFER
                             ? !needs_copy(w)
                             : isempty(w->v->unfinished) && !isempty(w->v->plugin_id);
-        if (needs_copy(w) && w->v->snapshots.n && !volume_has_copy_on(w->v, &w->v->node_id))
+        a->must_be_original = w->o.type == VOLUME_TRANSFER && a->must_exist;
+        if (needs_copy(w) && w->v->snapshots.n && !volume_is_replacing_copy(w->v))
             a->capacity_min = a->capacity_max = a->capacity = 0;
         return a->describe ? 0 : add_definition(w, arena, a);
     case STEP_MARK:
@@ -707,6 +715,7 @@ void volume_work_continue(struct work *w)
     case STEP_SEEK:
     case STEP_VERIFY:
     case STEP_MATCH:
+    case STEP_INSPECT:
         call_node(w, "Usage");
         break;
     case STEP_DROP_COPY:
@@ -828,7 +837,7 @@ void volume_work_start(struct server *s, struct rpc_call *call, const struct vol
     static const enum step first[] = {
         [VOLUME_ADD] = STEP_STORE,           [VOLUME_CHANGE] = STEP_EXECUTE,
         [VOLUME_REMOVE] = STEP_MARK_DELETED, [VOLUME_ROLLBACK] = STEP_MARK_DELETED,
-        [VOLUME_ADOPT] = STEP_EXECUTE,       [VOLUME_CHOOSE] = STEP_FOUND};
+        [VOLUME_ADOPT] = STEP_EXECUTE,       [VOLUME_CHOOSE] = STEP_INSPECT};
     struct work *w = NULL;
     struct snap *snap = state_pin(s->state);
     const struct volume *old = state_get_volume(snap, &v->id);

@@ -28,6 +28,7 @@ enum step {
     STEP_MARK_DELETED, /* The log records the pending deletion or rollback. */
     STEP_DELETE,       /* The node deletes the volume. */
     STEP_FORGET,       /* The log removes the volume. */
+    STEP_INSPECT,      /* The node confirms that it has the copy that an operator has chosen. */
     STEP_FOUND,        /* The log records the location that the nodes report. */
     STEP_SAVE_ERROR,   /* The log records the error. */
     STEP_END,

@@ -251,7 +251,8 @@ static void a_silent_node_keeps_its_volume_until_the_operator_decides(void **sta
     assert_int_equal(register_on(x, 2, "default", false), 0);
     run(x);
     assert_usable_on(x, 2);
-    assert_untouched(x);
+    assert_string_equal(node.calls, "Usage "); /* The node has only vouched for its copy. */
+    assert_int_equal(stored_volume(x)->copies.n, 0);
     assert_true(isempty(stored_volume(x)->conflict));
 }
 
@@ -284,7 +285,7 @@ static void only_a_request_with_the_id_gives_up_another_copy(void **state)
     assert_int_equal(register_on(x, 1, "default", true), 0);
     run(x);
     assert_usable_on(x, 1);
-    assert_string_equal(node.calls, "Usage Delete ");
+    assert_string_equal(node.calls, "Usage Usage Delete ");
     assert_true(isempty(stored_volume(x)->conflict));
 }
 
@@ -410,6 +411,44 @@ static void the_old_copy_can_be_chosen_after_a_failed_return(void **state)
     run(x);
     assert_usable_on(x, 1);
     assert_int_equal(stored_volume(x)->copies.n, 0);
+}
+
+static void cancel_request(struct rpc_call *call)
+{
+    rpc_fail(call, 500, "canceled");
+}
+
+static void never_finish_staging(struct srv *x, struct rpc_call *call)
+{
+    if (((const struct node_volume_args *)call->args)->stage)
+        call->cancel = cancel_request;
+    else
+        record_call(x, call);
+}
+
+static void the_old_copy_can_be_chosen_if_a_return_loses_its_source(void **state)
+{
+    struct srv *x = *state;
+    node.act = never_finish_staging;
+    begin_return(x);
+    lead_for(x, 5 * NSEC_SEC);
+    assert_int_equal(register_on(x, 1, "default", true), 400);
+    set_down(x, 2);
+    lead_for(x, 20 * NSEC_SEC);
+    assert_non_null(strstr(stored_volume(x)->failure, "is down"));
+    assert_int_equal(register_on(x, 1, "default", true), 0);
+    assert_usable_on(x, 1);
+    assert_true(volume_has_copy_on(stored_volume(x), (struct uuid[]){fx_id('n', 2)}));
+}
+
+static void a_copy_that_its_node_does_not_vouch_for_cannot_be_chosen(void **state)
+{
+    struct srv *x = *state;
+    fail_return(x);
+    node = (struct mock_node){.code = 500, .text = "it has been replaced by an empty directory"};
+    assert_int_equal(register_on(x, 1, "default", true), 500);
+    assert_non_null(strstr(x->text, "empty directory"));
+    assert_on(x, 2);
 }
 
 static void the_old_copy_can_be_given_up_after_a_failed_return(void **state)
@@ -779,6 +818,8 @@ int main(void)
         TEST(an_operator_can_use_an_old_copy_if_the_volumes_data_are_missing),
         TEST(a_return_replaces_the_old_copy_only_when_it_has_all_data),
         TEST(the_old_copy_can_be_chosen_after_a_failed_return),
+        TEST(the_old_copy_can_be_chosen_if_a_return_loses_its_source),
+        TEST(a_copy_that_its_node_does_not_vouch_for_cannot_be_chosen),
         TEST(the_old_copy_can_be_given_up_after_a_failed_return),
         TEST(the_old_copy_stays_after_a_failed_return_until_a_service_is_healthy),
         TEST(no_node_takes_a_volume_of_another_namespace_or_pool),
