@@ -149,15 +149,19 @@ bool state_move_keeps_copy(const struct snap *v, const struct volume *volume,
                            const struct uuid *node_id)
 {
     const struct key k = key_of_uuid(node_id);
-    const struct move *m = find_move(v, node_id, move_has_volume, &volume->id);
+    const struct move *m;
     struct state_iter it;
-    if (m && uuid_eq(&m->source_id, node_id) && move_is_under_way(m) && m->step != MOVE_CLEANING)
-        return true;
     iter_key(&it, v, TABLE_MOVES, MOVES_BY_RETURN, &k);
     while ((m = state_next(&it)))
         if (move_is_under_way(m) && move_has_volume(m, &volume->id))
             return m->step != MOVE_COPYING || volume_is_unchanged_on(volume, node_id) ||
                    can_replace_copy(v, state_get_node(v, node_id));
+    state_moves_by_source(&it, v, node_id);
+    while ((m = state_next(&it)))
+        if (move_has_volume(m, &volume->id) &&
+            (m->step == MOVE_ABANDONED ? m->keeps_home && m->cause != MOVE_RETURN
+                                       : move_is_under_way(m) && m->step != MOVE_CLEANING))
+            return true;
     return false;
 }
 

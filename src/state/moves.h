@@ -46,8 +46,8 @@ bool state_alloc_loses_volume(const struct snap *v, const struct node *n,
 bool state_move_may_transfer(const struct snap *v, const struct move *m,
                              const struct volume *volume);
 /* Returns whether a move still needs the volume's old copy on that node. The source keeps it until
- * the move has succeeded or failed. A return gives it up first only if the node runs an earlier
- * release, which cannot replace it. */
+ * the move has succeeded, or has failed and cannot resume. A return gives it up first only if the
+ * node runs an earlier release, which cannot replace it. */
 bool state_move_keeps_copy(const struct snap *v, const struct volume *volume,
                            const struct uuid *node_id);
 

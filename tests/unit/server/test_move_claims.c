@@ -558,6 +558,61 @@ static void the_way_back_keeps_the_only_write_access_to_a_volume(void **state)
     assert_string_equal(nodes_of("web"), "1");
 }
 
+/* The group also names "logs", of which another draining node has a volume that cannot move. */
+static void a_move_does_not_plan_with_a_namesake_of_its_own_volume(void **state)
+{
+    add_volume("db", 1);
+    add_volume("logs", 1);
+    start("web", NOT_ON_NODE(3), DB MOUNT("logs"), 600);
+    start("web", NOT_ON_NODE(3), DB MOUNT("logs") "count = 0", 600);
+    start("pinned", ON_NODE(1), "", 10); /* While a move is stuck, the others ask in each pass. */
+    start("backup", BATCH, MOUNT("logs"), 900);
+    start("web", NOT_ON_NODE(3), DB MOUNT("logs"), 600);
+    add_mover_node(3);
+    add_volume("logs", 3);
+    start("holder", ON_NODE(3), "", 10);
+    DRAIN(3, 0);
+    set_eligibility(1, NODE_INELIGIBLE);
+    add_mover_node(2);
+    DRAIN(1, 0);
+    const uint64_t stored = move_of("web")->modify_index;
+    run_for(30);
+    assert_int_equal(move_of("web")->wait, MOVE_WAIT_USERS);
+    assert_int_equal(move_of("web")->modify_index, stored);
+}
+
+static void a_drain_keeps_its_system_jobs_while_its_volumes_are_being_located(void **state)
+{
+    add_volume("db", 1);
+    start("agent", SYSTEM ON_NODE(1), "", 10);
+    start("web", "", DB "count = 0", 10);
+    add_mover_node(2);
+    restore_snapshot();
+    submit("web", "", DB, 10);
+    DRAIN(1, 0);
+    assert_string_equal(nodes_of("agent"), "1");
+}
+
+static void an_old_copy_stays_while_its_move_may_resume(void **state)
+{
+    const struct uuid id = add_volume("db", 1)->id, home = fx_id('n', 1);
+    hold_replacement(DB);
+    faults.transfers_hang = faults.deletions_hang = true;
+    fail_replacement();
+    controller_pause(true);
+    struct move back = *move_of("web");
+    assert_int_equal(back.cause, MOVE_RETURN);
+    back.step = MOVE_ABANDONED;
+    state_begin(cluster.f->st, cluster.f->index = ++cluster.v.index, 0);
+    state_upsert_move(cluster.f->st, &back);
+    state_commit(cluster.f->st);
+    struct volume v = *state_get_volume(fx_snap(cluster.f), &id);
+    v.node_id = v.from_node;
+    v.unfinished = NULL;
+    assert_true(state_move_keeps_copy(fx_snap(cluster.f), &v, &home));
+    controller_pause(false);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -577,6 +632,9 @@ int main(void)
         MOVE_TEST(a_restart_on_the_draining_node_does_not_tie_a_service_to_its_volume),
         MOVE_TEST(a_sharer_that_resumes_during_a_move_follows_its_volume),
         MOVE_TEST(a_sharer_that_has_joined_on_the_target_waits_for_its_volume),
+        MOVE_TEST(a_move_does_not_plan_with_a_namesake_of_its_own_volume),
+        MOVE_TEST(a_drain_keeps_its_system_jobs_while_its_volumes_are_being_located),
+        MOVE_TEST(an_old_copy_stays_while_its_move_may_resume),
         MOVE_TEST(a_sharer_follows_its_volume_through_several_moves),
         MOVE_TEST(a_volume_stays_while_an_instance_may_return_to_it),
         MOVE_TEST(no_room_is_reserved_at_home_for_a_service_that_lacks_a_volume_there),

@@ -193,7 +193,8 @@ static bool needs_home(struct move_pass *p, const struct active_move *am)
                  : has_begun || !member_has_failed(x) || am->is_deferred ||
                        job_facts_of(p, x->job)->is_pending))
             return true;
-    return has_begun && am->m.volumes.n;
+    return am->m.volumes.n &&
+           (has_begun || am->volumes.is_being_located || am->volumes.is_unmeasured);
 }
 
 /* The snapshot does not have the return of a move that has only just ended. */

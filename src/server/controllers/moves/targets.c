@@ -163,6 +163,7 @@ static void add_leaving_volumes(struct move_pass *p, const struct active_move *a
     for (const struct volume *v; (v = state_next(&it)); p->out->visited++) {
         const struct node *n = state_get_node(p->snap, &v->node_id);
         if (!n || uuid_eq(&n->id, &am->m.source_id) || !streq(v->ns, am->m.ns) ||
+            move_has_namesake(&am->m, &v->id, v->name) ||
             !volume_find_request(&r->group->volumes, r->name, v->name))
             continue;
         if (n->drain || streq(v->unfinished, VOLUME_MOVE))
