@@ -48,7 +48,8 @@ static void print_failures(struct cli *c, struct objs allocs)
     }
 }
 
-static void print_plan(struct cli *c, const struct node *n, const struct drain_plan_reply *plan)
+static void print_plan(struct cli *c, const struct node *n, const struct drain_plan_reply *plan,
+                       struct strs conflicts)
 {
     print_entries(c, "Allocations", plan->allocs);
     print_entries(c, "Volumes", plan->volumes);
@@ -58,8 +59,10 @@ static void print_plan(struct cli *c, const struct node *n, const struct drain_p
     const char *result = plan->unplaced ? arena_printf(c->arena, "%lld could not be placed",
                                                        (long long)plan->unplaced)
                                         : "everything that must move can be placed";
-    say("Dry run for node %s: %s. Nothing was changed.", node_label(c, UUID_Z(&n->id), n->name),
-        result);
+    for (size_t i = 0; i < conflicts.n; i++)
+        say("%s", conflicts.items[i]);
+    say("Dry run for node %s: %s%s. Nothing was changed.", node_label(c, UUID_Z(&n->id), n->name),
+        result, conflicts.n ? ", but the drain would fail while a volume has a conflict" : "");
 }
 
 static int read_plan(struct cli *c, const struct uuid *node, struct drain_strategy *strategy,
@@ -76,6 +79,9 @@ static int read_plan(struct cli *c, const struct uuid *node, struct drain_strate
 int drain_dry_run(struct cli *c, const struct node *n, struct drain_strategy *strategy)
 {
     struct drain_plan_reply *plan = NULL;
+    struct strs conflicts = {0};
+    if (!flag_on(c, "json")) /* The plan is useful even if this fails. */
+        (void)drain_read_conflicts(c, UUID_Z(&n->id), &conflicts);
     const int r = read_plan(c, &n->id, strategy, &plan);
     if (r == 404 || r == 405)
         return fail(c,
@@ -87,6 +93,6 @@ int drain_dry_run(struct cli *c, const struct node *n, struct drain_strategy *st
     if (flag_on(c, "json"))
         say("%s", print_json(c, &drain_plan_reply_schema, plan));
     else
-        print_plan(c, n, plan);
+        print_plan(c, n, plan, conflicts);
     return plan->unplaced ? DRAIN_EXIT_UNPLACED : 0;
 }

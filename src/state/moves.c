@@ -180,7 +180,7 @@ bool state_node_may_hold_other_volumes(const struct snap *v, const struct node *
 static bool has_old_copy(const struct node *n, const struct volume *volume)
 {
     const struct host_volume *offer = omap_get(&n->host_volumes, volume->name);
-    return !uuid_eq(&n->id, &volume->node_id) &&
+    return !uuid_eq(&n->id, &volume->node_id) && !volume_is_kept_on(volume, &n->id) &&
            (volume_has_copy_on(volume, &n->id) || (offer && uuid_eq(&offer->id, &volume->id)));
 }
 

@@ -776,6 +776,19 @@ static void a_forced_drain_waits_for_the_deletion_of_an_old_copy(void **state)
     assert_string_equal(nodes_of("web"), "1");
 }
 
+static void a_drain_says_that_it_waits_for_the_deletion_of_an_old_copy(void **state)
+{
+    add_volume("db", 1);
+    hold_replacement(DB);
+    set_drain(1, NULL);
+    faults.deletions_hang = true;
+    faults.pending_on_node_2 = NULL;
+    run_for(3 * 60);
+    DRAIN(2, 0);
+    assert_int_equal(move_of("web")->wait, MOVE_WAIT_TURN);
+    assert_matches(move_of("web")->reason, "*old copy");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -805,6 +818,7 @@ int main(void)
         MOVE_TEST(a_drain_of_the_target_leaves_the_way_back_reserved),
         MOVE_TEST(a_move_does_not_wait_for_an_instance_that_its_job_has_given_up),
         MOVE_TEST(a_volume_of_a_system_job_moves_only_to_a_node_that_suits_it),
+        MOVE_TEST(a_drain_says_that_it_waits_for_the_deletion_of_an_old_copy),
         MOVE_TEST(a_forced_drain_waits_for_the_deletion_of_an_old_copy),
         MOVE_TEST(a_move_without_a_home_does_not_wait_for_a_preempted_replacement),
         MOVE_TEST(a_move_is_done_if_the_verdict_arrives_before_the_heartbeat),

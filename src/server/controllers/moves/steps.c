@@ -234,8 +234,7 @@ static bool reserves_target(struct move_pass *p, struct active_move *am)
             wait = m->failed_nodes.n ? MOVE_WAIT_TRANSFER : MOVE_WAIT_ROOM;
             wait = excess ? MOVE_WAIT_TOGETHER : wait;
             why = excess ?: m->failed_nodes.n ? m->failure : m->reason;
-            if (wait == MOVE_WAIT_ROOM && pass_is_forced(p, am->source) &&
-                state_move_awaits_deletion(p->snap, m) &&
+            if (wait == MOVE_WAIT_ROOM && state_move_awaits_deletion(p->snap, m) &&
                 !pass_has_come(p, m->step_time + MOVE_RETRY_TIME))
                 wait = MOVE_WAIT_TURN, why = "another node has yet to delete its old copy";
         }
