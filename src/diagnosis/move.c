@@ -81,12 +81,13 @@ const char *move_transfer_error(struct diagnoser *d, const struct move *m)
     const struct uuid ends[] = {m->source_id, m->target_id};
     if (!m->volumes.n || !move_is_under_way(m))
         return NULL;
-    for (size_t i = 0; m->step <= MOVE_COPYING && i < ARRAY_LEN(ends); i++) {
+    const struct volume *v = move_find_awaited_volume(d, m);
+    const bool needs_no_source = v && volume_is_unchanged_on(v, &m->target_id);
+    for (size_t i = needs_no_source; m->step <= MOVE_COPYING && i < ARRAY_LEN(ends); i++) {
         const struct node *n = state_get_node(d->in.snap, &ends[i]);
         if (n && node_is_unreachable(n))
             return phrase(d, "%s is not responding", phrase_node(d, n));
     }
-    const struct volume *v = move_find_awaited_volume(d, m);
     if (!v || !is_failing_transfer(m, v))
         return NULL;
     if (!diagnoser_may(d, CAP_HOST_VOLUME_READ, v->ns) || isempty(v->failure))

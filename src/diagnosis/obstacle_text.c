@@ -151,8 +151,10 @@ static struct cause *unready_volume_cause(struct diagnoser *d, const struct volu
     const struct node *n = state_get_node(d->in.snap, &v->node_id);
     const char *error = find_volume_error(v, n);
     const bool is_move = streq(v->unfinished, VOLUME_MOVE);
-    const char *reason =
-        is_move ? absence_of(d, &v->from_node) ?: absence_of(d, &v->node_id) : NULL;
+    const bool needs_source = is_move && !volume_is_unchanged_on(v, &v->node_id);
+    const char *reason = (needs_source ? absence_of(d, &v->from_node) : NULL)
+                             ?: is_move ? absence_of(d, &v->node_id)
+                                        : NULL;
     const bool is_moving = is_move && !reason && isempty(error);
     if (!reason && !isempty(error) && diagnoser_may(d, CAP_HOST_VOLUME_READ, v->ns))
         reason = phrase_quote(d, error);

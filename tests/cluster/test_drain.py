@@ -451,8 +451,8 @@ def test_a_volume_returns_with_what_was_written_on_its_target(agents):
 
 
 @pytest.mark.extended
-def test_a_directory_that_was_replaced_does_not_return_over_the_old_copy(agents):
-    server, two, three = agents
+def test_a_directory_that_was_replaced_does_not_return_over_the_old_copy(pool):
+    server, two, three = fleet.start(pool.hosts(3))
     send_volume_to_failing_node(server, two, three)
     directory = volume_directories(three)[0].removesuffix("/runs")
     three.host.run("sh", "-c", f"rm -r {directory}; mkdir {directory}; touch /tmp/must-fail")

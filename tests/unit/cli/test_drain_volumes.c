@@ -22,7 +22,8 @@
 struct scene {
     const char *first, *last, *moves, *volumes;
     const char *diagnoses[2];
-    unsigned status; /* It is the status of the second diagnosis, or 0 for 200. */
+    unsigned status;     /* It is the status of the second diagnosis, or 0 for 200. */
+    const char *command; /* It replaces the monitor. */
 };
 
 static struct ran monitor(struct scene s, int code, const char *text)
@@ -37,10 +38,11 @@ static struct ran monitor(struct scene s, int code, const char *text)
         {"GET", "/v1/volumes", 200, s.volumes ?: "[]"},
         {"GET", "/v1/nodes/diagnosis", 200, s.diagnoses[0] ?: "[]"},
         {"GET", "/v1/nodes/diagnosis", s.status ?: 200, s.diagnoses[1] ?: "[]"},
+        {"PUT", "/v1/node/" ID "/drain/plan", 200, "{}"},
         {NULL},
     };
     fake_start(answers);
-    const struct ran r = run_cli("node drain -monitor " ID);
+    const struct ran r = run_cli(s.command ?: "node drain -monitor " ID);
     fake_stop();
     if (r.code != code || (!strstr(r.out, text) && !strstr(r.err, text)))
         fail_msg("expected %d and \"%s\", but got %d:\n%s%s", code, text, r.code, r.out, r.err);
@@ -53,6 +55,13 @@ static void a_conflict_that_the_last_event_does_not_list_fails_the_drain(void **
                                  ": " CONFLICT " Choose.\n");
     assert_non_null(strstr(r.out, "Drain complete for node " ID ", but a volume has a conflict\n"));
     monitor((struct scene){.diagnoses[1] = DIAGNOSIS("node-ineligible")}, 0, "Drain complete");
+}
+
+static void a_dry_run_names_a_conflict(void **state)
+{
+    const struct scene s = {.diagnoses[0] = DIAGNOSIS("volume-conflict"),
+                            .command = "node drain -dry-run " ID};
+    assert_non_null(strstr(monitor(s, 0, CONFLICT).out, "can be placed, but the drain would fail"));
 }
 
 static void a_late_monitor_names_a_conflict(void **state)
@@ -102,6 +111,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_conflict_that_the_last_event_does_not_list_fails_the_drain),
+        cmocka_unit_test(a_dry_run_names_a_conflict),
         cmocka_unit_test(a_late_monitor_names_a_conflict),
         cmocka_unit_test(a_conflict_that_is_resolved_during_the_drain_is_only_named),
         cmocka_unit_test(a_drain_whose_conflicts_cannot_be_read_has_not_succeeded),

@@ -1016,17 +1016,6 @@ static void a_dry_run_explains_once_what_has_no_place(void **state)
     assert_non_null(strstr(r.out, "3 could not be placed"));
 }
 
-static void a_dry_run_names_a_conflict(void **state)
-{
-    static const struct canned answers[] = {
-        PLANNED(200, "{}"),
-        {"GET", "/v1/nodes/diagnosis", 200,
-         "[{\"Causes\":[{\"Kind\":\"volume-conflict\",\"Summary\":\"It has two copies.\"}]}]"},
-        {NULL}};
-    const struct ran r = run_against(answers, "node drain -dry-run " ID, 0, "It has two copies.");
-    assert_non_null(strstr(r.out, "can be placed, but the drain would fail"));
-}
-
 static void a_dry_run_says_when_the_agent_does_not_know_it(void **state)
 {
     static const struct canned answers[] = {PLANNED(405, "Invalid method"), {NULL}};
@@ -1193,7 +1182,6 @@ int main(void)
         cmocka_unit_test(a_drain_says_that_orphans_still_run),
         cmocka_unit_test(a_dry_run_shows_what_moves_where),
         cmocka_unit_test(a_dry_run_explains_once_what_has_no_place),
-        cmocka_unit_test(a_dry_run_names_a_conflict),
         cmocka_unit_test(a_dry_run_says_when_the_agent_does_not_know_it),
         cmocka_unit_test(a_drain_is_asked_for_as_it_is_wanted),
         cmocka_unit_test(flags_of_a_drain_that_contradict_are_refused),
