@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Tests how a service returns to its old node when its replacement cannot run. */
+#include "model/migration.h"
 #include "server/apply/disk_rules.h"
 #include "server/controllers/garbage.h"
 #include "state/instances.h"
@@ -771,6 +772,22 @@ static void a_service_returns_if_its_target_disconnects_and_it_may_be_replaced(v
     assert_string_equal(nodes_of("web"), "12");
 }
 
+/* The drain has marked the returned allocation again, but has found no room for it. */
+static void a_service_that_has_returned_is_not_stopped_for_an_unproven_duplicate(void **state)
+{
+    a_service_returns_if_its_target_disconnects_and_it_may_be_replaced(state);
+    run_for(3 * 60);
+    assert_true(alloc_should_migrate(newest_alloc("web")));
+    set_eligibility(2, NODE_INELIGIBLE);
+    set_node_status(2, NODE_READY);
+    struct allocation *report = report_of("web", ALLOC_RUNNING, "Started", 0);
+    report->id = newest_alloc("web")->previous_allocation;
+    report->deployment_status->healthy = TRI_UNSET;
+    send_report(report);
+    run_for(30);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
 /* A drain that allows downtime keeps no home, so only the disk holds it up. */
 static void a_drain_waits_for_a_disk_whose_target_has_just_reconnected(void **state)
 {
@@ -963,6 +980,7 @@ int main(void)
         MOVE_TEST(a_service_returns_to_its_disk_after_a_long_outage_of_the_draining_node),
         MOVE_TEST(system_jobs_stay_on_a_draining_node_while_a_volume_arrives),
         MOVE_TEST(a_failed_return_keeps_the_old_copies_of_all_its_volumes),
+        MOVE_TEST(a_service_that_has_returned_is_not_stopped_for_an_unproven_duplicate),
         MOVE_TEST(a_drain_takes_a_volume_to_the_copy_that_a_failed_return_has_kept),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
