@@ -134,9 +134,15 @@ int drain_note_left_volume(struct arena *a, const struct node *n, const struct v
     return smap_set(a, &list->details, key, why);
 }
 
-int drain_note_old_copy(struct arena *a, const struct node *n, const struct volume *v,
-                        const struct node *own, struct drain_leftover_list *list)
+int drain_note_other_copy(struct arena *a, const struct node *n, const struct host_volume *offer,
+                          const struct volume *v, const struct node *own,
+                          struct drain_leftover_list *list)
 {
+    if (v ? uuid_eq(&v->node_id, &n->id) : uuid_is_zero(&offer->id))
+        return 0;
+    if (!v)
+        return drain_note_left_volume(a, n, &(struct volume){offer->id, .name = offer->name},
+                                      "the servers have no record of it", false, list);
     if (!isempty(v->conflict))
         return drain_note_left_volume(a, n, v, v->conflict, true, list);
     const bool is_missing = volume_is_missing_on(v, own);

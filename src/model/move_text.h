@@ -44,5 +44,8 @@ struct drain_leftover_list {
  * return 0 or -ENOMEM. */
 int drain_note_left_volume(struct arena *a, const struct node *n, const struct volume *v,
                            const char *why, bool has_failed, struct drain_leftover_list *list);
-int drain_note_old_copy(struct arena *a, const struct node *n, const struct volume *v,
-                        const struct node *own, struct drain_leftover_list *list);
+/* Notes a dynamic volume that the node offers, unless it is recorded there. Its record `v` and the
+ * node `own` in that record may be NULL. */
+int drain_note_other_copy(struct arena *a, const struct node *n, const struct host_volume *offer,
+                          const struct volume *v, const struct node *own,
+                          struct drain_leftover_list *list);

@@ -613,6 +613,15 @@ static void an_old_copy_stays_while_its_move_may_resume(void **state)
     controller_pause(false);
 }
 
+static void a_drain_lists_a_volume_of_which_the_servers_have_no_record(void **state)
+{
+    const struct uuid id = fx_id('v', 9), node = fx_id('n', 1);
+    offer_volume(&node, "forgotten", &id);
+    DRAIN(1, 0);
+    const char *key = arena_printf(cluster.f->a, DRAIN_LEFT "forgotten (%.8s)", UUID_Z(&id));
+    assert_matches(nonull(smap_get(details_of_finished_drain(), key)), "*no record*");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -635,6 +644,7 @@ int main(void)
         MOVE_TEST(a_move_does_not_plan_with_a_namesake_of_its_own_volume),
         MOVE_TEST(a_drain_keeps_its_system_jobs_while_its_volumes_are_being_located),
         MOVE_TEST(an_old_copy_stays_while_its_move_may_resume),
+        MOVE_TEST(a_drain_lists_a_volume_of_which_the_servers_have_no_record),
         MOVE_TEST(a_sharer_follows_its_volume_through_several_moves),
         MOVE_TEST(a_volume_stays_while_an_instance_may_return_to_it),
         MOVE_TEST(no_room_is_reserved_at_home_for_a_service_that_lacks_a_volume_there),

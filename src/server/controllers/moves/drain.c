@@ -133,8 +133,8 @@ static bool list_left_volumes(struct move_pass *p, const struct drained_node *d,
     for (size_t i = 0; i < n->host_volumes.n; i++) {
         const struct host_volume *offer = n->host_volumes.items[i].value;
         const struct volume *v = state_get_volume(p->snap, &offer->id);
-        if (v && !uuid_eq(&v->node_id, &n->id))
-            pass_check(p, drain_note_old_copy(p->a, n, v, pass_node(p, &v->node_id), left));
+        const struct node *own = v ? pass_node(p, &v->node_id) : NULL;
+        pass_check(p, drain_note_other_copy(p->a, n, offer, v, own, left));
     }
     OBJS_FOR (const struct volume_outlook, o, d->volumes) {
         const struct active_move *am =
