@@ -84,7 +84,7 @@ int volume_check_original(const struct volume_record *v, bool is_strict, struct 
     struct volume_record now = *v;
     const int r = volume_verify(&now, v->host_path, err);
     return r == 0 && is_strict && !is_recorded_directory(v, now.inode, now.birth_time)
-               ? err_set(err, -ESTALE, "%s has been replaced since the volume arrived",
+               ? err_set(err, -ESTALE, "%s has been replaced since the volume began to move",
                          v->host_path)
                : r;
 }

@@ -139,7 +139,8 @@ static void resume_volume(struct server *s, const struct snap *snap, const struc
     bool failed;
     const bool aborts = should_abort_move(snap, v, &failed);
     if (w && w->step == STEP_AWAIT_OTHERS) {
-        w->step = aborts ? STEP_END : w->step;
+        w->step =
+            aborts || (w->awaits_replacement && has_lost_source(snap, v)) ? STEP_END : w->step;
         volume_work_continue(w);
     } else if (w && w->request && (aborts || is_request_stuck(w, snap, v))) {
         w->error_saved |= aborts; /* The cancellation is no failure of the volume. */
