@@ -162,13 +162,16 @@ static void end_transfer(struct host *h, struct rpc_call *call)
     const struct host *from = world_find_host(w, &args->from_node);
     struct volume_data *d = volumes_find(&args->id);
     const bool is_connected =
-        from->alive && !(w->broken_receivers >> h->number & 1) && has_copy(from, d);
+        from && from->alive && !(w->broken_receivers >> h->number & 1) && has_copy(from, d);
     if (!h->alive || !has_copy(h, d) || !(is_connected || args->from_stage)) {
         rpc_fail(call, 500, "the connection broke");
         return;
     }
-    world_trace_event(w, "host %u has received %.8s from host %u", h->number, UUID_Z(&args->id),
-                      from->number);
+    world_trace_event(w, "host %u has %s %.8s", h->number,
+                      args->stage        ? "staged"
+                      : args->from_stage ? "unpacked"
+                                         : "received",
+                      UUID_Z(&args->id));
     struct volume_copy *c = &d->copies[h->number];
     *(args->stage ? &c->staged_version : &c->version) =
         ((struct node_volume_reply *)call->reply)->used;
