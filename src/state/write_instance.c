@@ -87,6 +87,8 @@ static const char *guess_loss(const struct snap *v, const struct disk *d,
 {
     const struct node *from = state_get_node(v, &d->node_id);
     const char *event;
+    if (d->is_recovered && !state_get_alloc(v, &d->id) && snap_entry_version(v) >= MOVE_FORMAT)
+        return "the new allocation's client cannot fetch a disk that a restore has found";
     if (uuid_eq(&d->node_id, &x->node_id))
         return NULL;
     if (!from || node_is_away(from))

@@ -608,6 +608,27 @@ static void a_disk_that_an_older_client_cannot_fetch_is_kept(void **state)
     assert_int_equal(status_of(f, 1, 1), DISK_KEPT);
 }
 
+/* An older client fetches only from its allocation's predecessor. */
+static void a_recovered_disk_that_an_older_client_does_not_know_is_kept(void **state)
+{
+    struct fx *f = *state;
+    add_service(f, false);
+    add_claiming_node(f, 3);
+    place(f, 1, 1);
+    report(f, 1, ALLOC_RUNNING, END_NONE);
+    stop(f, 1, STOP_MIGRATING);
+    report(f, 1, ALLOC_COMPLETE, END_INTERRUPTED);
+    struct instance i = *record(f);
+    i.disk = &(struct disk){fx_id('a', 9), fx_id('n', 3), .generation = 1, .is_recovered = true};
+    state_begin(f->st, ++f->index, COMMAND_VERSION);
+    state_upsert_instance(f->st, &i);
+    state_commit(f->st);
+    place(f, 2, 1);
+    report(f, 2, ALLOC_RUNNING, END_NONE);
+    assert_int_equal(number_of(record(f)->disk), 2);
+    assert_int_equal(record(f)->kept.n, 1);
+}
+
 static void an_older_client_has_taken_the_disk_even_if_no_task_starts(void **state)
 {
     struct fx *f = *state;
@@ -831,6 +852,7 @@ int main(void)
         TEST(the_disk_of_a_preempted_allocation_awaits_its_replacement),
         TEST(a_disk_still_has_to_move_while_the_node_of_its_heir_is_away),
         TEST(a_disk_that_an_older_client_cannot_fetch_is_kept),
+        TEST(a_recovered_disk_that_an_older_client_does_not_know_is_kept),
         TEST(an_older_client_has_taken_the_disk_even_if_no_task_starts),
         TEST(the_loss_of_its_node_does_not_revive_a_stopped_instance),
         TEST(a_disk_that_is_released_after_a_stop_is_kept),
