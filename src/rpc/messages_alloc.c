@@ -46,7 +46,9 @@ MESSAGE(alloc_reply_schema, "SingleAllocResponse", RPC_META_FIELDS,
 
 #define S struct full_allocs_reply
 MESSAGE(full_allocs_reply_schema, "AllocsGetResponse", RPC_META_FIELDS,
-        F(1, allocs, "Allocs", NULL, FT_OBJS, CHG_NONE, .sub = &allocation_schema));
+        F(1, allocs, "Allocs", NULL, FT_OBJS, CHG_NONE, .sub = &allocation_schema),
+        F(2, deferred, "Deferred", NULL, FT_UUIDS, CHG_NONE, .flags = FF_OMIT),
+        F(3, displaced, "Displaced", NULL, FT_UUIDS, CHG_NONE, .flags = FF_OMIT));
 #undef S
 
 #define S struct eval_id_reply

@@ -46,6 +46,9 @@ struct alloc_reply {
 struct full_allocs_reply {
     struct rpc_meta m;
     struct objs allocs;
+    /* Unless these allocations still run on their node, they must not start yet, or must be
+     * reported as ended. See state_revival_of(). Not in Nomad. */
+    struct uuids deferred, displaced;
 };
 /* The response of Alloc.Stop. */
 struct eval_id_reply {

@@ -241,6 +241,11 @@ bool state_is_sealed(const struct snap *v, const struct uuid *root_key);
 const struct volume *state_get_volume(const struct snap *v, const struct uuid *id);
 /* That the node knows by this name; NULL: there is none, or it is a configured one. */
 const struct volume *state_volume_on(const struct snap *v, const struct node *n, const char *name);
+/* Says what a node does with an allocation that a restore has brought back and that it no longer
+ * runs. That waits while a volume is being located, and so keeps its room. It ends if the node's
+ * copy of a volume may be an old one. The later values take precedence. */
+enum revival { REVIVAL_STARTS, REVIVAL_WAITS, REVIVAL_ENDS };
+enum revival state_revival_of(const struct snap *v, const struct allocation *x);
 const struct volume_claim *state_get_volume_claim(const struct snap *v, const struct uuid *id);
 /* Of the allocation that has or had this name; `name` is volume_source()'s. */
 const struct volume_claim *state_volume_claim_of(const struct snap *v, const struct allocation *a,

@@ -18,6 +18,44 @@ const struct volume *state_volume_on(const struct snap *v, const struct node *n,
     return found && uuid_eq(&found->node_id, &n->id) ? found : NULL; /* Ignores a stale copy. */
 }
 
+static bool mounts_name(const struct allocation *x, const struct task_group *g, const char *name)
+{
+    for (size_t i = 0; i < g->volumes.n; i++)
+        if (volume_source_is(g->volumes.items[i].value, x->name, name))
+            return true;
+    return false;
+}
+
+static enum revival revival_on(const struct volume *volume, const struct uuid *node_id)
+{
+    if (volume_is_being_located(volume))
+        return REVIVAL_WAITS;
+    return volume->unconfirmed || !uuid_eq(&volume->node_id, node_id) ? REVIVAL_ENDS
+                                                                      : REVIVAL_STARTS;
+}
+
+enum revival state_revival_of(const struct snap *v, const struct allocation *x)
+{
+    const bool is_revived = x->create_index < snap_restored(v) && !alloc_terminal(x) && x->job;
+    const struct task_group *g = is_revived ? job_find_group(x->job, x->task_group) : NULL;
+    const struct node *n = group_has_host_volume(g) ? state_get_node(v, &x->node_id) : NULL;
+    enum revival result = REVIVAL_STARTS;
+    struct state_iter it;
+    if (!n)
+        return result;
+    state_volumes_by_node(&it, v, &n->id);
+    for (const struct volume *volume; (volume = state_next(&it));)
+        if (mounts_name(x, g, volume->name))
+            result = MAX(result, revival_on(volume, &n->id));
+    for (size_t i = 0; i < n->host_volumes.n; i++) {
+        const struct host_volume *offer = n->host_volumes.items[i].value;
+        const struct volume *volume = state_get_volume(v, &offer->id);
+        if (volume && mounts_name(x, g, volume->name))
+            result = MAX(result, revival_on(volume, &n->id));
+    }
+    return result;
+}
+
 const struct volume_claim *state_get_volume_claim(const struct snap *v, const struct uuid *id)
 {
     struct key k = key_of_uuid(id);

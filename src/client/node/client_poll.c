@@ -15,8 +15,6 @@
 #include "client/task/tokens.h"
 #include "client/node/client_instances.h"
 #include "client/alloc/alloc_disk.h"
-#include "client/volume/volumes.h"
-#include "model/volume.h"
 
 struct client_poll {
     struct client_timer *timer;
@@ -150,26 +148,6 @@ static bool holds_volumes(const struct allocation *alloc)
     return alloc->client_status == ALLOC_LOST && g && g->volumes.n;
 }
 
-/* A dynamic volume may have moved since the snapshot was saved, and left an old copy here. Only a
- * new placement waits until the servers have located it. The node would still have the allocation's
- * runner if that had used the volume all the time. */
-static bool needs_new_placement(const struct client *c, const struct allocation *alloc)
-{
-    const struct task_group *g = job_find_group(alloc->job, alloc->task_group);
-    if (!g || alloc->create_index >= c->poll->epoch || alloc_client_terminal(alloc))
-        return false;
-    cleanup_arena struct arena *a = g->volumes.n ? arena_new(0) : NULL;
-    for (size_t i = 0; i < g->volumes.n; i++) {
-        const struct volume_request *q = g->volumes.items[i].value;
-        const char *name = a ? volume_source(a, q, alloc->name) : NULL;
-        const struct host_volume *v = name ? client_volume_find(&c->env, name) : NULL;
-        const bool is_static = v && uuid_is_zero(&v->id);
-        if (!volume_is_csi(q) && !is_static)
-            return true;
-    }
-    return false;
-}
-
 /* After a restore, the servers may know of a start whose record is rightly gone. */
 static void check_recorded_starts(const struct client *c, struct alloc_runner *ar,
                                   const struct allocation *alloc)
@@ -182,10 +160,13 @@ static void check_recorded_starts(const struct client *c, struct alloc_runner *a
     }
 }
 
-static bool start_allocation(struct client *c, const struct allocation *alloc)
+static bool start_allocation(struct client *c, const struct allocation *alloc,
+                             const struct full_allocs_reply *reply)
 {
     struct alloc_runner *ar = NULL;
-    if (holds_volumes(alloc) || needs_new_placement(c, alloc)) {
+    if (uuids_has(reply->deferred, &alloc->id))
+        return false;
+    if (holds_volumes(alloc) || uuids_has(reply->displaced, &alloc->id)) {
         client_update_absent(c, alloc);
         return false;
     }
@@ -232,11 +213,12 @@ static void follow_later_snapshot(struct alloc_runner *ar, const struct allocati
 
 /* Returns false if the allocation must be fetched again soon. It may be in the middle of its
  * removal here although the servers want it, and starts again once it is gone. */
-static bool apply_allocation(struct client *c, const struct allocation *alloc)
+static bool apply_allocation(struct client *c, const struct allocation *alloc,
+                             const struct full_allocs_reply *reply)
 {
     struct alloc_runner *ar = client_find(c, &alloc->id);
     if (!ar)
-        return start_allocation(c, alloc);
+        return start_allocation(c, alloc, reply);
     if (stop_if_reported(c, ar, alloc))
         return true;
     follow_later_snapshot(ar, alloc);
@@ -281,7 +263,7 @@ static void on_allocs(struct client *c, struct rpc_call *call, void *user unused
     }
     OBJS_FOR (struct allocation, alloc, reply->allocs)
         if (alloc->job && !c->env.stopping)
-            c->poll->pull.all_taken &= apply_allocation(c, alloc);
+            c->poll->pull.all_taken &= apply_allocation(c, alloc, reply);
     c->poll->pull.ids.n -= requested;
     if (c->poll->pull.ids.n > 0) {
         memmove(c->poll->pull.ids.items, c->poll->pull.ids.items + requested,

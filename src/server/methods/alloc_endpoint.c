@@ -233,6 +233,16 @@ static const struct allocation *with_namespace_index(struct rpc_call *call, cons
     return copy;
 }
 
+static int note_revival(struct rpc_call *call, const struct snap *snap, const struct allocation *x)
+{
+    struct full_allocs_reply *reply = call->reply;
+    const enum revival r = state_revival_of(snap, x);
+    if (r == REVIVAL_STARTS)
+        return 0;
+    return uuids_add(call->arena, r == REVIVAL_WAITS ? &reply->deferred : &reply->displaced,
+                     &x->id);
+}
+
 /* Returns each requested allocation that exists, once. Clients use this to fetch theirs. */
 static int read_allocs(struct server *s, struct rpc_call *call, const struct snap *snap,
                        struct state_key *ret_key)
@@ -258,7 +268,8 @@ static int read_allocs(struct server *s, struct rpc_call *call, const struct sna
                 return READ_ON_WORKER;
             sent = with_identities(s, call, snap, sent);
         }
-        if (a && (!sent || objs_add(call->arena, &reply->allocs, sent) < 0))
+        if (a && (!sent || objs_add(call->arena, &reply->allocs, sent) < 0 ||
+                  note_revival(call, snap, sent) < 0))
             return read_error(call, 503, "out of memory");
     }
     return 0;

@@ -163,23 +163,22 @@ static bool cannot_start(const struct host *h, const struct allocation *x)
            alloc_has_started(old) && !uuid_eq(&old->node_id, &h->id);
 }
 
-/* This is the rule of client/node/client_poll.c. All host volumes of these hosts are dynamic. */
-static bool needs_new_placement(const struct host *h, const struct allocation *x)
+static enum revival revival_of(const struct host *h, const struct allocation *x)
 {
     cleanup_snap struct snap *snap = state_pin(h->w->v.state);
-    return x->create_index < state_epoch(snap) &&
-           group_has_host_volume(job_find_group(x->job, x->task_group));
+    return state_revival_of(snap, x);
 }
 
-/* After a restore, an allocation that has ended stays so. If the host has forgotten it, it starts
- * again unless it has a volume. */
+/* After a restore, an allocation that has ended stays so. If the host has forgotten it, the servers
+ * say whether it starts again. */
 int tasks_update(struct host *h, const struct allocation *x, int status)
 {
     if (alloc_client_terminal(x))
         return status;
     struct task_run *run = find_run(h, &x->id);
-    if (!run && needs_new_placement(h, x))
-        return ALLOC_COMPLETE;
+    const enum revival revival = run ? REVIVAL_STARTS : revival_of(h, x);
+    if (revival != REVIVAL_STARTS)
+        return revival == REVIVAL_ENDS ? ALLOC_COMPLETE : -1;
     if (!run && status == ALLOC_RUNNING && cannot_fetch_disk(h, x))
         return alloc_transfer_error(x) ? -1 : ALLOC_PENDING;
     if (!run && status == ALLOC_RUNNING && !has_claimed_disk(h, x))

@@ -4,12 +4,11 @@
 #include "client/node/client_calls.h"
 #include "client/node/client_gone.h"
 #include "client/node/client_poll.h"
-#include "model/volume.h"
 #include "rpc/messages_alloc.h"
 #include "rpc/messages_node.h"
 #include "tests/unit/cmocka_all.h"
 
-enum { NEVER_RESTORED = 1, CREATE_INDEX = 50 };
+enum { CREATE_INDEX = 50 };
 
 static struct world {
     struct client c;
@@ -73,13 +72,6 @@ STUB(void, client_instances_sync, , struct client *c)
 STUB(void, client_adapt_heartbeats, , struct client *c)
 STUB(void, client_gc, , struct client *c)
 
-static void offer_volume(const char *name, uint8_t id)
-{
-    struct host_volume *v = model_new(&host_volume_schema, w.c.arena);
-    v->id.b[0] = id;
-    omap_set(w.c.arena, &w.c.env.node->host_volumes, name, v);
-}
-
 static void open_client(void)
 {
     w = (struct world){.c.arena = arena_new(0)};
@@ -87,8 +79,6 @@ static void open_client(void)
     w.c.env.node = model_new(&node_schema, w.c.arena);
     list_init(&w.c.allocs.all);
     assert_true(client_poll_new(&w.c) && client_gone_new(&w.c));
-    offer_volume("dynamic", 1);
-    offer_volume("static", 0);
 }
 
 static void close_client(void)
@@ -98,18 +88,13 @@ static void close_client(void)
     arena_free(w.c.arena);
 }
 
-/* Returns a pending batch allocation that mounts this volume. */
-static struct allocation *alloc_with_volume(const char *type, const char *source)
+static struct allocation *pending_batch_alloc(void)
 {
     struct arena *a = w.c.arena;
     struct allocation *x = model_new(&allocation_schema, a);
     struct task_group *g = model_new(&task_group_schema, a);
     struct task *t = model_new(&task_schema, a);
-    struct volume_request *q = model_new(&volume_request_schema, a);
-    q->type = type;
-    q->source = source;
     t->name = "main";
-    omap_set(a, &g->volumes, "data", q);
     objs_add(a, &g->tasks, t);
     x->id.b[0] = 1;
     x->name = "work.g[0]";
@@ -127,30 +112,26 @@ static void answer(void *reply)
     w.answered(&w.c, w.call, NULL);
 }
 
-static void serve(struct allocation *x, uint64_t epoch)
+enum verdict { STARTS, DEFERRED, DISPLACED, VERDICTS };
+
+static void serve(struct allocation *x, enum verdict verdict)
 {
     struct ikv listed = {arena_strdup(w.c.arena, UUID_Z(&x->id)), CREATE_INDEX};
     client_on_poll_timer(&w.c);
-    answer(&(struct client_allocs_reply){{.index = 100}, {&listed, 1}, .epoch = epoch});
-    answer(&(struct full_allocs_reply){{.index = 100}, {(void *[]){x}, 1}});
+    answer(&(struct client_allocs_reply){{.index = 100}, {&listed, 1}, .epoch = CREATE_INDEX + 1});
+    answer(&(struct full_allocs_reply){{.index = 100},
+                                       {(void *[]){x}, 1},
+                                       {&x->id, verdict == DEFERRED},
+                                       {&x->id, verdict == DISPLACED}});
 }
 
-static void a_restore_starts_no_allocation_on_a_dynamic_volume(void **state)
+static void the_servers_say_whether_a_restored_allocation_starts(void **state)
 {
-    static const struct {
-        const char *type, *source;
-        uint64_t epoch;
-        bool starts;
-    } cases[] = {
-        {"host", "dynamic", NEVER_RESTORED, true},    {"host", "dynamic", CREATE_INDEX, true},
-        {"host", "dynamic", CREATE_INDEX + 1, false}, {"host", "missing", CREATE_INDEX + 1, false},
-        {"host", "static", CREATE_INDEX + 1, true},   {"csi", "dynamic", CREATE_INDEX + 1, true},
-    };
-    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+    for (enum verdict verdict = STARTS; verdict < VERDICTS; verdict++) {
         open_client();
-        serve(alloc_with_volume(cases[i].type, cases[i].source), cases[i].epoch);
-        assert_int_equal(w.has_started, cases[i].starts);
-        assert_int_equal(w.report == NULL, cases[i].starts);
+        serve(pending_batch_alloc(), verdict);
+        assert_int_equal(w.has_started, verdict == STARTS);
+        assert_int_equal(w.report != NULL, verdict == DISPLACED);
         close_client();
     }
 }
@@ -158,8 +139,8 @@ static void a_restore_starts_no_allocation_on_a_dynamic_volume(void **state)
 static void batch_work_that_is_not_started_after_a_restore_counts_as_interrupted(void **state)
 {
     open_client();
-    struct allocation *x = alloc_with_volume("host", "dynamic");
-    serve(x, CREATE_INDEX + 1);
+    struct allocation *x = pending_batch_alloc();
+    serve(x, DISPLACED);
     assert_non_null(w.report);
     x->client_status = w.report->client_status;
     x->task_states = w.report->task_states;
@@ -170,7 +151,7 @@ static void batch_work_that_is_not_started_after_a_restore_counts_as_interrupted
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_restore_starts_no_allocation_on_a_dynamic_volume),
+        cmocka_unit_test(the_servers_say_whether_a_restored_allocation_starts),
         cmocka_unit_test(batch_work_that_is_not_started_after_a_restore_counts_as_interrupted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

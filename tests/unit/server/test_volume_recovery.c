@@ -239,6 +239,37 @@ static void a_moved_volume_is_found_and_its_users_follow(void **state)
 }
 
 /* A change of the node's record after the restore is not a report. */
+static enum revival revival_of_user(struct srv *x)
+{
+    const struct snap *snap = fx_snap(x->f);
+    return state_revival_of(snap, state_get_alloc(snap, (struct uuid[]){fx_id('a', 1)}));
+}
+
+static void a_restored_user_keeps_its_place_until_its_volume_is_located(void **state)
+{
+    struct srv *x = *state;
+    add_user(x, 1, "db", ALLOC_RUNNING);
+    assert_int_equal(revival_of_user(x), REVIVAL_STARTS);
+    restore(x);
+    assert_int_equal(revival_of_user(x), REVIVAL_WAITS);
+    holds(x, 1, (struct held){EARLIER});
+    run(x);
+    assert_int_equal(revival_of_user(x), REVIVAL_STARTS);
+}
+
+static void a_restored_user_does_not_start_on_an_old_copy(void **state)
+{
+    struct srv *x = *state;
+    add_user(x, 1, "db", ALLOC_RUNNING);
+    restore(x);
+    holds(x, 1, (struct held){EARLIER});
+    holds(x, 2, (struct held){LATER});
+    run(x);
+    assert_int_equal(revival_of_user(x), REVIVAL_ENDS);
+    assert_int_equal(register_on(x, 2, "default", true), 0);
+    assert_int_equal(revival_of_user(x), REVIVAL_ENDS);
+}
+
 static void a_silent_node_keeps_its_volume_until_the_operator_decides(void **state)
 {
     struct srv *x = *state;
@@ -811,6 +842,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_volume_is_not_used_until_the_nodes_have_reported),
         TEST(a_moved_volume_is_found_and_its_users_follow),
+        TEST(a_restored_user_keeps_its_place_until_its_volume_is_located),
+        TEST(a_restored_user_does_not_start_on_an_old_copy),
         TEST(a_silent_node_keeps_its_volume_until_the_operator_decides),
         TEST(no_node_takes_a_volume_that_its_node_holds),
         TEST(only_a_request_with_the_id_gives_up_another_copy),
