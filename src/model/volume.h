@@ -33,8 +33,8 @@ struct volume {
     /* The volume has come from this node, and no task can have written to it since. It can return
      * to the old copy there without a transfer. It is zero otherwise. Not in Nomad. */
     struct uuid unchanged_on;
-    /* A transfer that was to replace the old copy on this node has failed, so that copy may be the
-     * only good one. It is zero otherwise. Not in Nomad. */
+    /* The move from this node or the return to it has failed, so its old copy may be the only good
+     * one. It is zero otherwise. Not in Nomad. */
     struct uuid kept_on;
     /* The time at which an old copy on its node became the volume again, or 0. Not in Nomad. */
     int64_t returned_at;
@@ -192,7 +192,7 @@ static inline bool volume_is_unchanged_on(const struct volume *v, const struct u
            isempty(v->conflict);
 }
 
-/* Returns whether the node's old copy is kept after a failed return. Any move may replace it. */
+/* Returns whether the node's old copy is kept after a failure. Any move may replace it. */
 static inline bool volume_is_kept_on(const struct volume *v, const struct uuid *node)
 {
     return !uuid_is_zero(node) && uuid_eq(&v->kept_on, node);

@@ -41,6 +41,7 @@ static const struct field node_volume_args_fields[] = {
     F(28, must_be_original, "MustBeOriginal", NULL, FT_BOOL, B, .flags = FF_OMIT),
     F(29, drops_copy, "DropsCopy", NULL, FT_BOOL, B, .flags = FF_OMIT),
     F(30, vouches, "Vouches", NULL, FT_BOOL, B, .flags = FF_OMIT),
+    F(31, used, "UsedBytes", NULL, FT_INT, B, .flags = FF_OMIT),
 };
 SCHEMA(node_volume_args_schema, "ClientHostVolumeCreateRequest", node_volume_args_fields);
 #undef S

@@ -38,6 +38,7 @@ struct node_volume_args {
     /* An old copy is replaced in three steps. .Fill with `stage` stores the data beside it. With
      * `from_stage`, .Create then marks the copy as arriving, and .Fill unpacks those data. */
     bool stage, from_stage;
+    int64_t used; /* For `stage`, the bytes that the old copy uses, or -1 if that is unknown. */
     /* Both copies of a moving volume are guarded against a replacement of their directories by
      * empty ones. `must_be_original` refuses one with files too, and `drops_copy` ends the guard.
      */

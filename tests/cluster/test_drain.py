@@ -473,6 +473,22 @@ def test_a_volume_returns_although_its_old_copy_is_lost(agents):
 
 
 @pytest.mark.extended
+def test_a_return_that_does_not_fit_leaves_the_old_copy_whole(pool):
+    server, two, three = fleet.start(pool.hosts(3))
+    send_volume_to_failing_node(server, two, three)
+    old, new = (volume_directories(agent)[0].removesuffix("/runs") for agent in (two, three))
+    two.host.run("sh", "-ec", f"mount -t tmpfs -o size=1m none {old}; echo run > {old}/runs")
+    try:
+        three.host.run("sh", "-c", f"head -c 4M /dev/urandom > {new}/big; touch /tmp/must-fail")
+        volume = "/v1/volume/host/" + old.rpartition("/")[2]
+        wait_until(lambda: "has room for" in server.get(volume).get("Failure", ""))
+        three.host.run("rm", "/tmp/must-fail")
+        assert two.host.run("ls", old).stdout == "runs\n"
+    finally:
+        two.host.run("umount", old)
+
+
+@pytest.mark.extended
 def test_an_old_copy_that_was_replaced_does_not_become_the_volume(pool):
     server, two, three = fleet.start(pool.hosts(3))
     send_volume_without_disk(server, two, three)

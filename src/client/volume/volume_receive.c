@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 
 #include "base/log.h"
 #include "base/percent.h"
@@ -27,7 +28,9 @@ struct transfer {
     struct rpc_call *call; /* NULL while no caller waits. */
     struct fetch_unit *unit;
     struct fetch_spec request;
-    bool stages, is_from_stage; /* They are copied from node_volume_args. */
+    const char *path;
+    bool stages, is_from_stage; /* These and `used` are copied from node_volume_args. */
+    int64_t used;
 };
 
 /* --- staged data --- */
@@ -53,6 +56,23 @@ static void discard_stage(struct client_env *env, const struct uuid *id)
     struct backend_result result = {0};
     if (path && volume_discard(&req, a, path, &result, NULL) == 0 && result.garbage.n)
         env_remove_later(env, strdup(result.garbage.items[0]));
+}
+
+/* The volume may have a file system or a quota of its own. The archive's size is an estimate. */
+static int check_room(const struct transfer *f, struct err *err)
+{
+    const char *archive = staged_file(f->env, f->a, &f->id);
+    struct statvfs fs;
+    struct stat st;
+    char needed[24], available[24];
+    if (!archive || f->used < 0 || stat(archive, &st) < 0 || statvfs(f->path, &fs) < 0)
+        return 0;
+    const uint64_t size = (uint64_t)st.st_blocks * 512,
+                   room = fs.f_bavail * fs.f_frsize + (uint64_t)f->used;
+    return size <= room
+               ? 0
+               : err_set(err, -ENOSPC, "the data need %s, but the old copy has room for %s",
+                         size_text(size, needed), size_text(room, available));
 }
 
 /* --- transfers --- */
@@ -119,15 +139,16 @@ static void on_done(void *user, const struct oneshot_result *result)
         err_set(&why, 0, "receiving it needs too much memory (the limit is %d MiB)", RECEIVER_MB);
     else
         err_set(&why, 0, "%s", result->text);
-    if (result->error < 0)
+    const int r = result->error ?: f->stages ? check_room(f, &why) : 0;
+    if (r < 0)
         log_warn("client", "volume \"%s\" (%s): its data did not come: %s", f->name, UUID_Z(&f->id),
                  why.text);
     else if (!f->stages)
         log_info("client", "volume \"%s\" (%s) has its data from another node", f->name,
                  UUID_Z(&f->id));
-    if (f->is_from_stage || (f->stages && result->error < 0))
+    if (r < 0 ? f->stages : f->is_from_stage) /* It stays while the copy is half replaced. */
         discard_stage(f->env, &f->id);
-    send_response(f, result->error, why.text);
+    send_response(f, r, why.text);
     transfer_free(f);
 }
 
@@ -189,7 +210,7 @@ static struct transfer *transfer_new(struct client_env *env, const struct host_v
 {
     struct arena *a = arena_new(0);
     struct transfer *f = a ? arena_new_of(a, struct transfer) : NULL;
-    if (!f || !(f->name = arena_strdup(a, v->name)) ||
+    if (!f || !(f->name = arena_strdup(a, v->name)) || !(f->path = arena_strdup(a, v->path)) ||
         !(f->snapshot = arena_strdup(a, nonull(args->snapshot)))) {
         arena_free(a);
         return NULL;
@@ -198,6 +219,7 @@ static struct transfer *transfer_new(struct client_env *env, const struct host_v
     f->env = env;
     f->id = v->id;
     f->stages = args->stage;
+    f->used = args->used;
     f->is_from_stage = args->from_stage;
     list_add_tail(&env->transfers, &f->node);
     return f;

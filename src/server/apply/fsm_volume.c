@@ -397,10 +397,9 @@ static void mark_deleted(struct fsm_apply *f, const struct volume *old)
     if (old->copies.n && !f->cmd->volume.force &&
         streq(f->cmd->volume.object->unfinished, VOLUME_DELETE)) {
         fsm_refuse(f, 409,
-                   "volume %s was on node %s, whose copy is not deleted yet: %s, or forget it with "
-                   "force",
-                   UUID_Z(&old->id), UUID_Z(&old->copies.items[0]),
-                   uuid_is_zero(&old->kept_on) ? "try again" : "choose a copy first (volumes.md)");
+                   "volume %s was on node %s, whose copy is not deleted yet: try again, or forget "
+                   "it with force",
+                   UUID_Z(&old->id), UUID_Z(&old->copies.items[0]));
         return;
     }
     if (ids.n) {

@@ -608,14 +608,6 @@ static int choose_copy(const struct survey *s, struct volume *v, const struct ho
     return 1;
 }
 
-static int refuse_partial_copy(const struct uuid *id, struct err *err)
-{
-    return err_set(err, -EINVAL,
-                   "the node's copy is from an unfinished move and may be incomplete. To use it "
-                   "anyway, add `id = \"%s\"`",
-                   UUID_Z(id));
-}
-
 /* The copy that a move has left behind lacks whatever was written on the volume's present node. */
 static int choose_old_copy(struct arena *a, const struct snap *snap, struct volume *v,
                            const struct holder *chosen, bool names_id, nsec_t now, struct err *err)
@@ -626,10 +618,9 @@ static int choose_old_copy(struct arena *a, const struct snap *snap, struct volu
     const bool is_kept = is_coming || volume_is_kept_on(v, &chosen->node->id);
     if (!isempty(v->unfinished) && (!is_coming || node_is_up(own)))
         return err_set(err, -EINVAL, "the volume is being changed or moved: try again later");
-    if (!chosen->report || (chosen->report->arriving && !is_kept))
-        return err_set(err, -EINVAL, "the node's copy is from an unfinished move");
-    if (chosen->report->arriving && !names_id)
-        return refuse_partial_copy(&v->id, err);
+    if (!chosen->report || chosen->report->arriving)
+        return err_set(err, -EINVAL,
+                       "the node's copy is from an unfinished move, and may be incomplete");
     if (node_is_up(own) && !volume_is_missing_on(v, own) && !is_kept)
         return err_set(err, -EINVAL,
                        "this is an old copy of a volume that is on node %s, which is up",
@@ -671,7 +662,11 @@ int volume_recovery_choose(struct arena *a, const struct snap *snap, const struc
                 (is_settled && !volume_has_copy_on(old, &n->id) && !gives_up_old_copy)))
         return 0;
     if (report && report->arriving && !names_id && !is_settled)
-        return refuse_partial_copy(&h->id, err);
+        return err_set(
+            err, -EINVAL,
+            "the node's copy is from an unfinished move and may be incomplete. To use it "
+            "anyway, add `id = \"%s\"`",
+            UUID_Z(&h->id));
     struct volume *v = old ? model_copy(&volume_schema, a, old) : adoption_new(a, n, h, wanted->ns);
     struct survey s = {.a = a, .snap = snap};
     int r = !v || (old && survey_nodes(&s) < 0) ? err_set(err, -ENOMEM, "out of memory") : 1;

@@ -98,7 +98,7 @@ static bool has_complete_copy(const struct node *n, const struct volume *v)
     return report && !report->arriving && volume_has_copy_on(v, &n->id);
 }
 
-/* Data that could not be sent are trusted again once a service is healthy on them. */
+/* After a failure, the current data are trusted again once a service is healthy on them. */
 static bool may_be_only_good_copy(const struct snap *snap, const struct volume *v,
                                   const struct node *n)
 {
@@ -132,6 +132,8 @@ static enum step step_after_entry(const struct work *w)
         return STEP_EXECUTE;
     case STEP_MARK_DELETED:
         return w->o.type == VOLUME_ROLLBACK ? STEP_EXECUTE : STEP_DELETE;
+    case STEP_COPY_GONE:
+        return w->o.type == VOLUME_REMOVE ? STEP_MARK_DELETED : STEP_END;
     case STEP_COMMIT:
     case STEP_ABORT_MOVE:
         return uuid_is_zero(&w->copy_on) ? STEP_END : STEP_VERIFY;
@@ -345,6 +347,7 @@ static enum step step_after_marker(struct work *w, const struct node_volume_repl
         w->inode = reply->inode;
         w->birth_time = reply->birth_time;
         w->marked = reply->marker_done;
+        w->used = reply->used;
         return w->inode ? STEP_SEEK : begin_copy(w);
     }
     w->keep_data = w->marked && reply->marker_done;
@@ -555,6 +558,7 @@ static int add_step_arguments(const struct work *w, struct arena *arena, struct 
     case STEP_STAGE:
     case STEP_FILL:
         a->stage = w->step == STEP_STAGE;
+        a->used = w->used;
         a->from_stage = w->is_staged && !w->o.snapshot;
         return add_origin(w->s, w->v, arena, a);
     case STEP_MATCH:
@@ -830,6 +834,16 @@ static bool drain_is_overdue(struct server *s, const struct snap *snap, const st
     return n && n->drain && !drain_has_time(n, s->env->now(s->env));
 }
 
+/* Nothing else would delete a kept copy, but a deletion that is refused must leave it. */
+static bool deletes_kept_copy(struct work *w, const struct snap *snap, const struct volume *v)
+{
+    struct objs users = {0};
+    return v && isempty(v->unfinished) && !v->unconfirmed && v->copies.n == 1 &&
+           node_is_up(state_get_node(snap, &v->kept_on)) &&
+           node_is_up(state_get_node(snap, &v->node_id)) &&
+           volume_users(w->arena, snap, v, &users) == 0 && !users.n;
+}
+
 void volume_work_start(struct server *s, struct rpc_call *call, const struct volume *v,
                        const struct volume_action *o,
                        void (*done)(struct rpc_call *call, const struct volume *v))
@@ -858,6 +872,8 @@ void volume_work_start(struct server *s, struct rpc_call *call, const struct vol
         rpc_fail(call, 503, "out of memory");
     else if ((reserves || may_withdraw) && !(w->before = model_copy(&volume_schema, w->arena, old)))
         set_error(w, 503, "out of memory");
+    else if (may_withdraw && deletes_kept_copy(w, snap, old))
+        w->copy_on = old->kept_on;
     state_unpin(snap);
     if (!w)
         return;
@@ -866,6 +882,8 @@ void volume_work_start(struct server *s, struct rpc_call *call, const struct vol
     w->step = w->code ? STEP_END : reserves ? STEP_RESERVE : first[o->type];
     if (streq(o->method, "Snapshot"))
         w->step = STEP_CLEAR;
+    if (!uuid_is_zero(&w->copy_on))
+        w->step = STEP_DROP_COPY;
     volume_work_continue(w);
 }
 

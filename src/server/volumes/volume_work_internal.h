@@ -50,6 +50,7 @@ struct work {
     struct objs companions;    /* Its commit is also that of these works. */
     struct volume *before;     /* The record that STEP_RELEASE restores, or NULL. */
     int64_t inode, birth_time; /* They identify the directory on the volume's own node. */
+    int64_t used;              /* The target's copy has this size at STEP_MARK, or -1. */
     bool keep_data;            /* The copy may be that same directory. */
     bool marked;               /* STEP_MARK has created the marker. */
     bool is_staged;            /* STEP_STAGE has succeeded. */

@@ -925,6 +925,19 @@ static void a_failed_return_keeps_the_old_copies_of_all_its_volumes(void **state
     assert_true(has_old_copy("db", 1) && has_old_copy("logs", 1));
 }
 
+/* The target has lost one volume, so no return begins. */
+static void a_move_that_fails_without_a_return_keeps_its_old_copies(void **state)
+{
+    add_volume("db", 1);
+    add_volume("logs", 1);
+    hold_replacement(DB MOUNT("logs"));
+    offer_volume((struct uuid[]){fx_id('n', 2)}, "db", NULL);
+    fail_replacement();
+    run_for(20 * 60);
+    assert_int_equal(node_of_volume("logs"), 2);
+    assert_true(has_old_copy("db", 1) && has_old_copy("logs", 1));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -981,6 +994,7 @@ int main(void)
         MOVE_TEST(system_jobs_stay_on_a_draining_node_while_a_volume_arrives),
         MOVE_TEST(a_failed_return_keeps_the_old_copies_of_all_its_volumes),
         MOVE_TEST(a_service_that_has_returned_is_not_stopped_for_an_unproven_duplicate),
+        MOVE_TEST(a_move_that_fails_without_a_return_keeps_its_old_copies),
         MOVE_TEST(a_drain_takes_a_volume_to_the_copy_that_a_failed_return_has_kept),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -482,6 +482,27 @@ static void a_copy_that_its_node_does_not_vouch_for_cannot_be_chosen(void **stat
     assert_on(x, 2);
 }
 
+static void a_kept_copy_is_deleted_with_its_volume(void **state)
+{
+    struct srv *x = *state;
+    fail_return(x);
+    node.calls[0] = 0;
+    call_on_volume(x, "HostVolume.Delete", (struct uuid[]){ID}, false);
+    assert_int_equal(x->code, 0);
+    assert_string_equal(node.calls, "Delete Delete ");
+    assert_null(stored_volume(x));
+}
+
+static void a_copy_that_was_being_replaced_cannot_be_chosen(void **state)
+{
+    struct srv *x = *state;
+    fail_return(x);
+    set_down(x, 2);
+    holds(x, 1, (struct held){LATEST, .arriving = true});
+    assert_int_equal(register_on(x, 1, "default", true), 400);
+    assert_on(x, 2);
+}
+
 static void the_old_copy_can_be_given_up_after_a_failed_return(void **state)
 {
     struct srv *x = *state;
@@ -853,6 +874,8 @@ int main(void)
         TEST(the_old_copy_can_be_chosen_after_a_failed_return),
         TEST(the_old_copy_can_be_chosen_if_a_return_loses_its_source),
         TEST(a_copy_that_its_node_does_not_vouch_for_cannot_be_chosen),
+        TEST(a_kept_copy_is_deleted_with_its_volume),
+        TEST(a_copy_that_was_being_replaced_cannot_be_chosen),
         TEST(the_old_copy_can_be_given_up_after_a_failed_return),
         TEST(the_old_copy_stays_after_a_failed_return_until_a_service_is_healthy),
         TEST(no_node_takes_a_volume_of_another_namespace_or_pool),
