@@ -46,8 +46,8 @@ struct alloc_reply {
 struct full_allocs_reply {
     struct rpc_meta m;
     struct objs allocs;
-    /* Unless these allocations still run on their node, they must not start yet, or must be
-     * reported as ended. See state_revival_of(). Not in Nomad. */
+    /* Unless these allocations still run on their node, they must be left as they are for now, or
+     * must be reported as ended. See state_revival_of(). Not in Nomad. */
     struct uuids deferred, displaced;
 };
 /* The response of Alloc.Stop. */

@@ -164,3 +164,25 @@ def test_a_volume_is_free_again_when_its_purged_node_is_back(agent):
         what="the next writer",
     )
     assert agent.get(f"/v1/allocation/{first['ID']}")["ClientStatus"] == "complete"
+
+
+@pytest.mark.extended
+def test_a_waiting_job_does_not_take_the_room_of_a_service_after_a_restore(agent):
+    create(agent, "kept")
+    port = 'network {\n port "p" { static = 23456 }\n}\n'
+    agent.run_job(job("owner", WRITES, in_group=port + ASKS % "kept", in_task=MOUNTS))
+    (first,) = agent.wait_allocs("owner")
+    agent.run_job(job("rival", in_group=port))
+    blocked(agent, "rival")
+    agent.cli("operator", "snapshot", "save", "/root/owner.snap")
+    agent.cli("alloc", "stop", "-detach", first["ID"])
+
+    def find_successor(known):
+        return [a["ID"] for a in agent.wait_allocs("owner") if a["ID"] not in known]
+
+    (second,) = wait_until(lambda: find_successor([first["ID"]]))
+    agent.cli("operator", "snapshot", "restore", "/root/owner.snap")
+    wait_until(lambda: agent.allocs("rival") or len(agent.allocs("owner")) > 1)
+    assert not agent.allocs("rival")
+    wait_until(lambda: find_successor([first["ID"], second]))
+    purge(agent, "rival", "owner")

@@ -164,8 +164,6 @@ static bool start_allocation(struct client *c, const struct allocation *alloc,
                              const struct full_allocs_reply *reply)
 {
     struct alloc_runner *ar = NULL;
-    if (uuids_has(reply->deferred, &alloc->id))
-        return false;
     if (holds_volumes(alloc) || uuids_has(reply->displaced, &alloc->id)) {
         client_update_absent(c, alloc);
         return false;
@@ -217,6 +215,8 @@ static bool apply_allocation(struct client *c, const struct allocation *alloc,
                              const struct full_allocs_reply *reply)
 {
     struct alloc_runner *ar = client_find(c, &alloc->id);
+    if (uuids_has(reply->deferred, &alloc->id) && (!ar || alloc_runner_is_done(ar)))
+        return false; /* A report of its end would free its room before it can be replaced. */
     if (!ar)
         return start_allocation(c, alloc, reply);
     if (stop_if_reported(c, ar, alloc))
