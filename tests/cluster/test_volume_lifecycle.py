@@ -170,12 +170,13 @@ def test_a_volume_is_free_again_when_its_purged_node_is_back(agent):
 def test_a_waiting_job_does_not_take_the_room_of_a_service_after_a_restore(agent):
     create(agent, "kept")
     port = 'network {\n port "p" { static = 23456 }\n}\n'
-    agent.run_job(job("owner", WRITES, in_group=port + ASKS % "kept", in_task=MOUNTS))
+    text = job("owner", WRITES, in_group=QUICK + port + ASKS % "kept", in_task=MOUNTS)
+    agent.run_job(text)
     (first,) = agent.wait_allocs("owner")
     agent.run_job(job("rival", in_group=port))
     blocked(agent, "rival")
     agent.cli("operator", "snapshot", "save", "/root/owner.snap")
-    agent.cli("alloc", "stop", "-detach", first["ID"])
+    agent.run_job(text.replace("once", "twice"))
 
     def find_successor(known):
         return [a["ID"] for a in agent.wait_allocs("owner") if a["ID"] not in known]
