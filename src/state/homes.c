@@ -149,6 +149,12 @@ bool state_home_keeps_volumes(const struct snap *v, const struct move *m)
         if (x && alloc_terminal(x) && !move_has_alloc(m, &x->id) && alloc_used_volume_of(x, m))
             return true;
     }
+    /* The scheduler can take an instance away before that has a move of its own. */
+    state_allocs_by_node(&it, v, &m->source_id);
+    for (const struct allocation *x; m->volumes.n && (x = state_next(&it));)
+        if (state_alloc_has_left_volumes(v, x) && !move_has_alloc(m, &x->id) &&
+            alloc_used_volume_of(x, m))
+            return true;
     return false;
 }
 

@@ -412,6 +412,45 @@ static void a_service_that_the_scheduler_takes_to_a_namesake_has_a_way_back(void
     assert_string_equal(nodes_of("web"), "1");
 }
 
+static void a_volume_stays_if_it_finds_a_target_just_as_its_service_takes_a_namesake(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", DB NO_RESCHEDULING, 600);
+    add_mover_node(2);
+    add_volume("db", 2);
+    start("holder", ON_NODE(2), "", 600);
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, 0);
+    controller_pause(true);
+    stop_job("holder", false);
+    run_for(10);
+    add_mover_node(3);
+    controller_pause(false);
+    run_for(30);
+    assert_int_equal(node_of_volume("db"), 1);
+}
+
+static void a_return_keeps_its_room_while_its_node_comes_back(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", DB NO_RESCHEDULING, 10);
+    add_mover_node(2);
+    add_volume("db", 2);
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, 0);
+    pause_scheduler(true);
+    report_unhealthy("web", ALLOC_FAILED, "Started");
+    run_for(5);
+    set_node_down(1);
+    pause_scheduler(false);
+    run_for(2 * 60);
+    set_node_status(1, NODE_INIT);
+    run_for(5);
+    const struct move *back = state_get_move(fx_snap(cluster.f), &newest_alloc("web")->id);
+    assert_int_equal(back->cause, MOVE_RETURN);
+    assert_false(move_has_ended(back));
+}
+
 static void a_move_says_that_its_service_takes_a_namesake(void **state)
 {
     add_volume("db", 1);
@@ -645,6 +684,8 @@ int main(void)
         MOVE_TEST(a_drain_keeps_its_system_jobs_while_its_volumes_are_being_located),
         MOVE_TEST(an_old_copy_stays_while_its_move_may_resume),
         MOVE_TEST(a_drain_lists_a_volume_of_which_the_servers_have_no_record),
+        MOVE_TEST(a_volume_stays_if_it_finds_a_target_just_as_its_service_takes_a_namesake),
+        MOVE_TEST(a_return_keeps_its_room_while_its_node_comes_back),
         MOVE_TEST(a_sharer_follows_its_volume_through_several_moves),
         MOVE_TEST(a_volume_stays_while_an_instance_may_return_to_it),
         MOVE_TEST(no_room_is_reserved_at_home_for_a_service_that_lacks_a_volume_there),

@@ -628,7 +628,8 @@ static bool awaits_placement(struct move_pass *p, const struct active_move *am,
         !(n->drain && move_goes_back(&am->m)))
         return !is_late && f->is_waiting && (last == x->alloc || member_request(p, x));
     return x->room && !is_late && member_needs_room(p, am, x) && !pass_is_forced(p, n) &&
-           (!pass_has_come(p, am->m.step_time + REST_TIME) || f->is_evaluated || !node_is_up(n) ||
+           (!node_is_up(n) || f->is_evaluated ||
+            !pass_has_come(p, MAX(am->m.step_time, n->status_updated_at * NSEC_SEC) + REST_TIME) ||
             (f->is_pending && state_trial_after(p->snap, x->alloc).has_worked) ||
             am->volumes.is_unusable || state_node_is_being_vacated(p->snap, &n->id));
 }
