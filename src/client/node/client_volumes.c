@@ -160,7 +160,7 @@ void client_volume_delete(void *impl, struct rpc_call *call)
 {
     struct client *c = impl;
     const struct node_volume_args *args = call->args;
-    volume_receive_cancel(&c->env, &args->id);
+    volume_receive_cancel(&c->env, &args->id, "the volume is being deleted");
     volume_manager_call(c->env.volumes, args->keep_data ? MANAGER_OP_FORGET : MANAGER_OP_DELETE,
                         call);
 }
@@ -187,11 +187,10 @@ void client_volume_usage(void *impl, struct rpc_call *call)
     const struct node_volume_args *args = call->args;
     struct err why;
     if (args->returned_at && !args->arriving) /* This copy is the volume again. */
-        volume_receive_cancel(&c->env, &args->id);
-    if (args->remove_marker && client_volume_check_unused(c, &args->id, &why) < 0)
-        rpc_fail(call, 409, "%s", why.text);
-    else if (args->vouches && !volume_plugin_is_measured(args->plugin_id) &&
-             volume_manager_check_directory(c->env.volumes, &args->id, &why) < 0)
+        volume_receive_cancel(&c->env, &args->id, "the old copy is in use again");
+    const bool needs_check = args->vouches && !volume_plugin_is_measured(args->plugin_id);
+    if ((args->remove_marker && client_volume_check_unused(c, &args->id, &why) < 0) ||
+        (needs_check && volume_manager_check_directory(c->env.volumes, &args->id, &why) < 0))
         rpc_fail(call, 409, "%s", why.text);
     else
         volume_manager_call(c->env.volumes, MANAGER_OP_USAGE, call);

@@ -256,13 +256,13 @@ void volume_receive(struct client_env *env, const struct host_volume *v, struct 
     }
 }
 
-void volume_receive_cancel(struct client_env *env, const struct uuid *id)
+void volume_receive_cancel(struct client_env *env, const struct uuid *id, const char *why)
 {
     struct transfer *f = find_transfer(env, id);
     discard_stage(env, id);
     if (!f)
         return;
-    send_response(f, -ECANCELED, "the transfer is no longer wanted");
+    send_response(f, -ECANCELED, why);
     transfer_free(f);
 }
 

@@ -16,6 +16,6 @@ const char *volume_local_snapshot(const struct client_env *env, struct arena *a,
 bool volume_is_staged(struct client_env *env, struct arena *a, const struct uuid *id);
 /* Ends the transfer into a volume and discards its staged data, so that no later move adopts them.
  */
-void volume_receive_cancel(struct client_env *env, const struct uuid *id);
+void volume_receive_cancel(struct client_env *env, const struct uuid *id, const char *why);
 /* Cancels all transfers when the agent exits. */
 void volume_receive_cancel_all(struct client_env *env);
