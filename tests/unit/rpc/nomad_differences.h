@@ -40,7 +40,8 @@ static const struct difference ours_alone[] = {
     {"JobApplyTagRequest", "Description"},
     {"AllocMetric", "VolumesMissing"},
     {"HostVolume", "Snapshots Unfinished FromNodeID CopyNodeIDs Failure FailingSince FailedNodeID "
-                   "Unconfirmed Conflict ChosenTime UnchangedOnNodeID ReturnTime"},
+                   "Unconfirmed Conflict ChosenTime UnchangedOnNodeID ReturnTime KeptOnNodeID"},
+    {"AllocsGetResponse", "Deferred Displaced"},
     {"HostVolumeStub", "Unfinished FromNodeID Failure FailingSince"},
     {"TaskGroupHostVolumeClaim", "AllocName"},
     {"HostCPUStats", "TotalPercent"},
