@@ -314,7 +314,8 @@ static int reconcile_deployments(void *ctx, struct arena *a, const struct snap *
     return r;
 }
 
-/* Watches deployments, the health of their allocations, and nodes that they may have counted on. */
+/* Watches deployments, the health of their allocations, and nodes that they may have counted on. A
+ * new allocation of an earlier version ends the wait for capacity, which has no deadline. */
 static bool is_relevant_change(const struct store_change *c, bool busy)
 {
     if (c->table == TABLE_DEPLOYMENTS)
@@ -323,10 +324,11 @@ static bool is_relevant_change(const struct store_change *c, bool busy)
         return busy && c->old && node_is_ready(state_data(c->old));
     const struct allocation *x = c->table == TABLE_ALLOCS ? state_data(c->now) : NULL;
     const struct allocation *old = x ? state_data(c->old) : NULL;
-    return x && !uuid_is_zero(&x->deployment_id) &&
-           (deployment_health_of(x) != deployment_health_of(old) ||
-            (old && alloc_has_relapsed(x) != alloc_has_relapsed(old)) ||
-            (old && alloc_is_canary(x) && x->client_status != old->client_status));
+    if (!x || uuid_is_zero(&x->deployment_id))
+        return busy && x && !old && x->job->type == JOB_SERVICE;
+    return deployment_health_of(x) != deployment_health_of(old) ||
+           (old && alloc_has_relapsed(x) != alloc_has_relapsed(old)) ||
+           (old && alloc_is_canary(x) && x->client_status != old->client_status);
 }
 
 /* The description names the version that the job goes back to. */

@@ -374,6 +374,33 @@ static void a_failed_deployment_reports_the_version_that_was_restored(void **sta
     assert_int_equal(result->reverted_version, 0);
 }
 
+static struct job *spread_service(struct lead *x, int64_t mhz)
+{
+    struct job *j =
+        constrain(x, system_job(x, mhz), (struct constraint){"", "true", "distinct_hosts"});
+    struct task_group *g = j->task_groups.items[0];
+    j->type = JOB_SERVICE;
+    g->count = NODES;
+    g->update->canary = 0;
+    return j;
+}
+
+static void a_late_deployment_fails_as_soon_as_an_instance_falls_back(void **state)
+{
+    struct lead *x = *state;
+    add_nodes(x);
+    register_job(x, spread_service(x, 100));
+    report(x);
+    set_down(x, SMALL, false);
+    register_job(x, spread_service(x, 500));
+    for (int i = 0; i < NODES; i++)
+        report(x);
+    venv_run(&x->l.v, x->l.v.now + 11 * NSEC_MIN);
+    assert_string_equal(standing(x), "running 2/3");
+    register_node(x, node_of(x, SMALL));
+    assert_string_equal(standing(x), "failed 2/3");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -394,6 +421,7 @@ int main(void)
         T(a_renamed_group_that_fits_only_in_part_fails_at_its_deadline),
         T(a_version_that_has_run_nowhere_does_not_succeed_when_its_nodes_are_gone),
         T(a_failed_deployment_reports_the_version_that_was_restored),
+        T(a_late_deployment_fails_as_soon_as_an_instance_falls_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
