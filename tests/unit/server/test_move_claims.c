@@ -661,6 +661,22 @@ static void a_drain_lists_a_volume_of_which_the_servers_have_no_record(void **st
     assert_matches(nonull(smap_get(details_of_finished_drain(), key)), "*no record*");
 }
 
+/* The drain's move has the ID of the one that has failed, and so replaces its record. */
+static void a_claim_outlasts_the_drain_of_the_node_on_which_the_move_has_failed(void **state)
+{
+    add_service_with_namesake();
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, 0);
+    faults.transfers_fail = true;
+    fail_replacement();
+    run_for(10 * 60);
+    faults = (struct move_faults){0};
+    run_for(10 * 60);
+    assert_string_equal(nodes_of("web"), "2");
+    DRAIN(2, 0);
+    assert_string_equal(nodes_of("web"), "2");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -698,6 +714,7 @@ int main(void)
         MOVE_TEST(a_drain_lists_an_old_copy_and_has_failed_if_that_is_the_only_one),
         MOVE_TEST(a_drain_has_failed_if_a_volume_stays_after_its_copy_has_begun),
         MOVE_TEST(the_way_back_keeps_the_only_write_access_to_a_volume),
+        MOVE_TEST(a_claim_outlasts_the_drain_of_the_node_on_which_the_move_has_failed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
