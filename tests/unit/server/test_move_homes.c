@@ -789,6 +789,20 @@ static void a_drain_says_that_it_waits_for_the_deletion_of_an_old_copy(void **st
     assert_matches(move_of("web")->reason, "*old copy");
 }
 
+/* The second instance of "ring" cannot start beside the first, which therefore waits for the limit.
+ */
+static void a_move_that_waits_for_a_missing_instance_keeps_its_planned_room(void **state)
+{
+    add_volume("db", 1);
+    start("ring", "", MOUNT_AS(VOLUME_SINGLE_WRITER, "db", "sticky = true") "count = 2", 600);
+    start("rival", "", "", 400);
+    add_mover_node(2);
+    start("filler", "", ON_NODE(2), 300);
+    DRAIN(1, 0);
+    assert_int_equal(move_of("ring")->wait, MOVE_WAIT_LIMIT);
+    assert_kept("rival", "1", MOVE_WAIT_ROOM);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -839,6 +853,7 @@ int main(void)
         MOVE_TEST(a_move_counts_for_a_later_drain_that_ends_its_return),
         MOVE_TEST(an_instance_that_leaves_its_home_again_has_one_move),
         MOVE_TEST(drains_do_not_wait_for_each_others_missing_instances),
+        MOVE_TEST(a_move_that_waits_for_a_missing_instance_keeps_its_planned_room),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

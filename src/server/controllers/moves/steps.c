@@ -295,12 +295,11 @@ static bool restarts_on_source(struct move_pass *p, struct active_move *am)
 static bool starts_missed_instance(struct move_pass *p, struct active_move *am)
 {
     struct move m = am->m;
-    const bool joins =
-        am->missed && m.wait == MOVE_WAIT_LIMIT && pass_append(p, &m.instances, am->missed);
+    const bool joins = am->missed && m.wait == MOVE_WAIT_LIMIT && !limit_take(p, am, false) &&
+                       pass_append(p, &m.instances, am->missed);
     struct active_move *joined = joins ? pass_prepare(p, &m) : NULL;
     if (!joined)
         return false;
-    target_forget(p, am);
     joined->volumes = am->volumes;
     joined->is_wanted = am->is_wanted;
     return restarts_on_source(p, joined) && pass_add(p, joined);
@@ -725,9 +724,9 @@ static const struct {
 } transitions[] = {
     {MOVE_PLANNED, MOVE_STOPPING, has_left},
     {MOVE_PLANNED, MOVE_STARTING, hands_over},
+    {MOVE_PLANNED, MOVE_STARTING, starts_missed_instance},
     {MOVE_PLANNED, MOVE_RESERVED, reserves_target},
     {MOVE_PLANNED, MOVE_STARTING, restarts_on_source},
-    {MOVE_PLANNED, MOVE_STARTING, starts_missed_instance},
     {MOVE_PLANNED, MOVE_ABANDONED, is_withdrawn},
     {MOVE_RESERVED, MOVE_STARTING, hands_over},
     {MOVE_RESERVED, MOVE_STOPPING, has_begun_to_stop},
