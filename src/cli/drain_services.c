@@ -165,16 +165,6 @@ static int read_scheduling(struct cli *c, const struct drained_service *s, struc
     return r;
 }
 
-static bool group_uses_volume(const struct task_group *g, const char *name)
-{
-    for (size_t i = 0; i < g->volumes.n; i++) {
-        const struct volume_request *q = g->volumes.items[i].value;
-        if (volume_source_is(q, name, name)) /* Both kinds of names end with the same index. */
-            return true;
-    }
-    return false;
-}
-
 static bool volume_is_arriving(struct cli *c, const struct node *drained, const char *ns,
                                const struct task_group *g, nsec_t since)
 {
@@ -184,7 +174,7 @@ static bool volume_is_arriving(struct cli *c, const struct node *drained, const 
     if (!group_has_host_volume(g) || api_get_list(c, &volume_stub_schema, path, &volumes))
         return false;
     OBJS_FOR (const struct volume, v, volumes)
-        if (!uuid_eq(&v->node_id, &drained->id) && group_uses_volume(g, nonull(v->name)) &&
+        if (!uuid_eq(&v->node_id, &drained->id) && group_request_for(g, nonull(v->name)) &&
             (streq(v->state, VOLUME_PENDING) ||
              (streq(v->unfinished, VOLUME_MOVE) && !v->failing_since) ||
              (v->modify_time >= since && now_wall() - v->modify_time < VOLUME_ARRIVAL_TIME)))

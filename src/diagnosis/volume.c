@@ -13,16 +13,10 @@ const char *phrase_volume(struct diagnoser *d, const char *ns, const char *name)
 
 /* --- finding the volumes --- */
 
-static bool is_offered_by(const struct volume *v, const struct node *n)
-{
-    const struct host_volume *offer = omap_get(&n->host_volumes, nonull(v->name));
-    return offer && uuid_eq(&offer->id, &v->id);
-}
-
 /* After a restore, a node can hold a copy that the record does not list. */
 static bool is_held_by(const struct volume *v, const struct node *n)
 {
-    return uuid_eq(&v->node_id, &n->id) || is_offered_by(v, n) || volume_report_of(n, &v->id);
+    return uuid_eq(&v->node_id, &n->id) || node_has_volume(n, v) || volume_report_of(n, &v->id);
 }
 
 /* The target of a move does not offer the volume until it has arrived. */
@@ -44,8 +38,7 @@ static struct objs troubled_volumes(struct diagnoser *d)
     d->has_read_volumes = true;
     state_iter_all(&it, d->in.snap, TABLE_VOLUMES);
     for (const struct volume *v; (v = state_next(&it));)
-        if (!isempty(v->conflict) || !isempty(v->failure) || !uuid_is_zero(&v->kept_on) ||
-            is_missing(d, v))
+        if (!isempty(v->conflict) || !isempty(v->failure) || v->kept_on.n || is_missing(d, v))
             list_append(d, &d->troubled_volumes, v);
     return d->troubled_volumes;
 }
@@ -103,11 +96,7 @@ static const char *phrase_requested(struct diagnoser *d, const struct volume *vo
 
 static bool requests_name(const struct allocation *x, const char *name)
 {
-    const struct task_group *g = alloc_terminal(x) ? NULL : job_find_group(x->job, x->task_group);
-    for (size_t i = 0; g && i < g->volumes.n; i++)
-        if (volume_source_is(g->volumes.items[i].value, x->name, name))
-            return true;
-    return false;
+    return !alloc_terminal(x) && volume_use_of(x, name);
 }
 
 static bool mounts_volume(struct diagnoser *d, const struct allocation *x,
@@ -116,19 +105,15 @@ static bool mounts_volume(struct diagnoser *d, const struct allocation *x,
     const struct node *n = requests_name(x, volume->name) ? node_of(d, x) : NULL;
     if (!n)
         return false;
-    return omap_get(&n->host_volumes, volume->name) ? is_offered_by(volume, n)
+    return omap_get(&n->host_volumes, volume->name) ? node_has_volume(n, volume)
                                                     : is_held_by(volume, n);
 }
 
 /* Returns how many instances of the group should mount a volume of that name. */
 static int64_t count_wanted_users(const struct task_group *g, const char *name)
 {
-    for (size_t i = 0; i < g->volumes.n; i++) {
-        const struct volume_request *q = g->volumes.items[i].value;
-        if (volume_source_is(q, name, name)) /* Both kinds of names end with the same index. */
-            return q->per_alloc ? alloc_name_index(name) < g->count : g->count;
-    }
-    return 0;
+    const struct volume_request *q = group_request_for(g, name);
+    return !q ? 0 : q->per_alloc ? alloc_name_index(name) < g->count : g->count;
 }
 
 /* Returns whether an instance that has no allocation could be placed on the volume. */
@@ -199,12 +184,15 @@ void diagnose_job_volumes(struct job_view *v)
             diagnose_job_volume(v, volume);
 }
 
-/* Returns the node to which the volume could not return, if that still has its whole old copy. */
+/* Returns the node with the newest whole copy that only a failure keeps, or NULL. */
 static const struct node *find_kept_copy(const struct diagnoser *d, const struct volume *v)
 {
-    const struct node *n = isempty(v->unfinished) ? state_get_node(d->in.snap, &v->kept_on) : NULL;
-    const struct volume_report *report = volume_report_of(n, &v->id);
-    return report && !report->arriving ? n : NULL;
+    for (size_t i = isempty(v->unfinished) ? v->kept_on.n : 0; i > 0; i--) {
+        const struct node *n = state_get_node(d->in.snap, &v->kept_on.items[i - 1]);
+        if (node_has_complete_copy(n, v) && !state_move_keeps_copy(d->in.snap, v, &n->id))
+            return n;
+    }
+    return NULL;
 }
 
 static bool has_unhealthy_user(const struct job_view *v, const struct volume *volume)
@@ -227,11 +215,14 @@ void volume_add_kept_copies(struct job_view *v)
         const struct node *n = streq(volume->ns, v->job->ns) ? find_kept_copy(d, volume) : NULL;
         if (!n || !has_unhealthy_user(v, volume))
             continue;
+        const char *name = phrase_requested(d, volume);
+        const bool was_tried = uuid_eq(&volume->failed_node, &n->id);
         struct cause *c = volume_cause(
             d, CAUSE_VOLUME_COPY_KEPT, volume,
-            phrase(d, "%s could not return to %s", phrase_requested(d, volume), phrase_node(d, n)),
-            volume->failure);
-        c->time = volume->failing_since;
+            was_tried ? phrase(d, "%s could not return to %s", name, phrase_node(d, n))
+                      : phrase(d, "the move of %s from %s has failed", name, phrase_node(d, n)),
+            was_tried ? volume->failure : NULL);
+        c->time = was_tried ? volume->failing_since : 0;
         cause_add_evidence(d, c, "its old copy there is kept, because it may be the only good one");
         c->advice = "To go back to that copy, which lacks what was written after the move, see "
                     "\"Using an old copy\" in docs/volumes.md.";

@@ -210,23 +210,15 @@ bool move_has_namesake(const struct move *m, const struct uuid *id, const char *
 const char *group_instance_for_volume(struct arena *a, const struct job *j,
                                       const struct task_group *g, const char *name)
 {
-    for (size_t i = 0; i < g->volumes.n; i++) {
-        const struct volume_request *q = g->volumes.items[i].value;
-        /* Both kinds of names end with the same index. */
-        if (volume_source_is(q, name, name))
-            return alloc_name_of(a, j->id, g->name, q->per_alloc ? alloc_name_index(name) : 0);
-    }
-    return NULL;
+    const struct volume_request *q = group_request_for(g, name);
+    return q ? alloc_name_of(a, j->id, g->name, q->per_alloc ? alloc_name_index(name) : 0) : NULL;
 }
 
 bool alloc_names_volume_of(const struct allocation *x, const struct move *m)
 {
-    const struct task_group *g =
-        x->job && streq(x->ns, m->ns) ? job_find_group(x->job, x->task_group) : NULL;
-    for (size_t i = 0; g && i < g->volumes.n; i++)
-        OBJS_FOR (const struct move_volume, v, m->volumes)
-            if (volume_source_is(g->volumes.items[i].value, x->name, v->name))
-                return true;
+    OBJS_FOR (const struct move_volume, v, m->volumes)
+        if (alloc_mounts(x, m->ns, v->name))
+            return true;
     return false;
 }
 

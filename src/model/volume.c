@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "model/volume.h"
 
+#include "model/alloc.h"
 #include "model/json.h"
 #include "model/table.h"
 
@@ -125,6 +126,45 @@ bool volume_is_missing_on(const struct volume *v, const struct node *own)
 bool volume_source_is(const struct volume_request *q, const char *alloc_name, const char *name)
 {
     return !volume_is_csi(q) && volume_source_equals(q, alloc_name, name);
+}
+
+const struct volume_request *volume_find_request(const struct task_group *g, const char *alloc_name,
+                                                 const char *name)
+{
+    for (size_t i = 0; g && i < g->volumes.n; i++)
+        if (volume_source_is(g->volumes.items[i].value, alloc_name, name))
+            return g->volumes.items[i].value;
+    return NULL;
+}
+
+const struct omap *alloc_volume_requests(const struct allocation *a)
+{
+    static const struct omap none;
+    const struct task_group *g = a->job ? job_find_group(a->job, a->task_group) : NULL;
+    return g ? &g->volumes : &none;
+}
+
+const struct volume_request *volume_use_of(const struct allocation *x, const char *name)
+{
+    return x->job ? volume_find_request(job_find_group(x->job, x->task_group), x->name, name)
+                  : NULL;
+}
+
+bool alloc_mounts(const struct allocation *x, const char *ns, const char *name)
+{
+    return streq(x->ns, ns) && volume_use_of(x, name);
+}
+
+bool node_has_volume(const struct node *n, const struct volume *v)
+{
+    const struct host_volume *offer = n ? omap_get(&n->host_volumes, nonull(v->name)) : NULL;
+    return offer && uuid_eq(&offer->id, &v->id);
+}
+
+bool node_has_complete_copy(const struct node *n, const struct volume *v)
+{
+    const struct volume_report *report = volume_report_of(n, &v->id);
+    return report && !report->arriving && volume_has_copy_on(v, &n->id);
 }
 
 bool group_has_host_volume(const struct task_group *g)

@@ -6,6 +6,8 @@
 #include "model/job.h"
 #include "model/node.h"
 
+struct allocation;
+
 struct volume_capability {
     const char *attachment_mode, *access_mode;
 };
@@ -33,9 +35,9 @@ struct volume {
     /* The volume has come from this node, and no task can have written to it since. It can return
      * to the old copy there without a transfer. It is zero otherwise. Not in Nomad. */
     struct uuid unchanged_on;
-    /* The move from this node or the return to it has failed, so its old copy may be the only good
-     * one. It is zero otherwise. Not in Nomad. */
-    struct uuid kept_on;
+    /* A move from each of these nodes has failed, so its old copy may be the only good one. Not in
+     * Nomad. */
+    struct uuids kept_on;
     /* The time at which an old copy on its node became the volume again, or 0. Not in Nomad. */
     int64_t returned_at;
     /* These allocations of services have used it on nodes that it has left since, and were the last
@@ -129,7 +131,7 @@ extern const struct schema volume_capability_schema, volume_snapshot_schema, vol
         F(30, AT returned_at, "ReturnTime", NULL, FT_INT, CHG_NONE, .flags = FF_SERVER | FF_OMIT), \
         F(31, AT former_users, "FormerUserIDs", NULL, FT_UUIDS, CHG_NONE,                          \
           .flags = FF_SERVER | FF_OMIT | FF_LOCAL),                                                \
-        F(32, AT kept_on, "KeptOnNodeID", NULL, FT_UUID, CHG_NONE, .flags = FF_SERVER | FF_OMIT)
+        F(32, AT kept_on, "KeptOnNodeIDs", NULL, FT_UUIDS, CHG_NONE, .flags = FF_SERVER | FF_OMIT)
 
 #define VOLUME_CAPACITY_MAX (INT64_C(8) << 50)
 /* A node with this attribute calls HostVolume.CheckMove before it sends the data of a volume. */
@@ -145,6 +147,12 @@ bool volume_has_copy_on(const struct volume *v, const struct uuid *node);
 /* Returns what the node, which may be NULL, reports about its copy of that volume, or NULL. */
 const struct volume_report *volume_report_of(const struct node *n, const struct uuid *id);
 
+/* Returns whether the node, which may be NULL, offers this very volume to allocations. */
+bool node_has_volume(const struct node *n, const struct volume *v);
+/* Returns whether the node, which may be NULL, has an old copy that no transfer has begun to fill.
+ */
+bool node_has_complete_copy(const struct node *n, const struct volume *v);
+
 /* Appends the parameters as a plugin receives them. */
 void volume_parameters_json(const struct smap *parameters, struct buf *out);
 
@@ -156,6 +164,23 @@ const char *volume_source(struct arena *a, const struct volume_request *q, const
 bool volume_source_equals(const struct volume_request *q, const char *alloc_name, const char *name);
 /* Returns whether the request is for the host volume `name`. */
 bool volume_source_is(const struct volume_request *q, const char *alloc_name, const char *name);
+
+/* Returns the request for the host volume `name` that the instance of the group makes, or NULL. The
+ * group may be NULL. */
+const struct volume_request *volume_find_request(const struct task_group *g, const char *alloc_name,
+                                                 const char *name);
+/* Returns the request that any instance of the group would make for that volume, or NULL. */
+static inline const struct volume_request *group_request_for(const struct task_group *g,
+                                                             const char *name)
+{
+    return volume_find_request(g, name, name); /* Both kinds of names end with the same index. */
+}
+/* Returns the requests of the allocation's group, which may be none. */
+const struct omap *alloc_volume_requests(const struct allocation *a);
+/* Returns the allocation's request for the host volume of this name, or NULL. */
+const struct volume_request *volume_use_of(const struct allocation *x, const char *name);
+/* Returns whether the allocation is in that namespace and mounts a volume of that name. */
+bool alloc_mounts(const struct allocation *x, const char *ns, const char *name);
 
 /* Returns whether nothing can be placed on the volume, because its node is still working on it or
  * has not confirmed it since a restore. */
@@ -195,7 +220,7 @@ static inline bool volume_is_unchanged_on(const struct volume *v, const struct u
 /* Returns whether the node's old copy is kept after a failure. Any move may replace it. */
 static inline bool volume_is_kept_on(const struct volume *v, const struct uuid *node)
 {
-    return !uuid_is_zero(node) && uuid_eq(&v->kept_on, node);
+    return uuids_has(v->kept_on, node);
 }
 
 /* Returns whether the volume is on its way to a node that still has an old copy of it. */

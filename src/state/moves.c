@@ -179,9 +179,8 @@ bool state_node_may_hold_other_volumes(const struct snap *v, const struct node *
 /* A node reports a deletion in two steps, for the volume's record and for its own. */
 static bool has_old_copy(const struct node *n, const struct volume *volume)
 {
-    const struct host_volume *offer = omap_get(&n->host_volumes, volume->name);
     return !uuid_eq(&n->id, &volume->node_id) && !volume_is_kept_on(volume, &n->id) &&
-           (volume_has_copy_on(volume, &n->id) || (offer && uuid_eq(&offer->id, &volume->id)));
+           (volume_has_copy_on(volume, &n->id) || node_has_volume(n, volume));
 }
 
 bool state_move_awaits_deletion(const struct snap *v, const struct move *m)

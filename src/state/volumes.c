@@ -18,14 +18,6 @@ const struct volume *state_volume_on(const struct snap *v, const struct node *n,
     return found && uuid_eq(&found->node_id, &n->id) ? found : NULL; /* Ignores a stale copy. */
 }
 
-static bool mounts_name(const struct allocation *x, const struct task_group *g, const char *name)
-{
-    for (size_t i = 0; i < g->volumes.n; i++)
-        if (volume_source_is(g->volumes.items[i].value, x->name, name))
-            return true;
-    return false;
-}
-
 static enum revival revival_on(const struct volume *volume, const struct uuid *node_id)
 {
     if (volume_is_being_located(volume))
@@ -45,12 +37,12 @@ enum revival state_revival_of(const struct snap *v, const struct allocation *x)
         return result;
     state_volumes_by_node(&it, v, &n->id);
     for (const struct volume *volume; (volume = state_next(&it));)
-        if (mounts_name(x, g, volume->name))
+        if (volume_find_request(g, x->name, volume->name))
             result = MAX(result, revival_on(volume, &n->id));
     for (size_t i = 0; i < n->host_volumes.n; i++) {
         const struct host_volume *offer = n->host_volumes.items[i].value;
         const struct volume *volume = state_get_volume(v, &offer->id);
-        if (volume && mounts_name(x, g, volume->name))
+        if (volume && volume_find_request(g, x->name, volume->name))
             result = MAX(result, revival_on(volume, &n->id));
     }
     return result;

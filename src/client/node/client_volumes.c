@@ -65,20 +65,12 @@ static void on_user_ended(void *user)
     wake_waiting_tasks(&((struct client *)user)->env);
 }
 
-static bool uses_volume(const struct alloc_runner *ar, const char *volume)
-{
-    const struct task_group *g = ar->ctx.group;
-    for (size_t i = 0; g && i < g->volumes.n; i++)
-        if (volume_source_is(g->volumes.items[i].value, ar->ctx.alloc->name, volume))
-            return true;
-    return false;
-}
-
 static const struct alloc_runner *find_user(struct client *c, const char *volume)
 {
     list_for_each (it, &c->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        if (!alloc_runner_is_done(ar) && uses_volume(ar, volume))
+        if (!alloc_runner_is_done(ar) &&
+            volume_find_request(ar->ctx.group, ar->ctx.alloc->name, volume))
             return ar;
     }
     return NULL;
@@ -103,7 +95,8 @@ static bool has_unknown_user(struct client_env *env, const char *volume)
 {
     list_for_each (it, &client_of_env(env)->allocs.all) {
         const struct alloc_runner *ar = list_item(it, struct alloc_runner, node);
-        if (alloc_runner_is_removed(ar) && !alloc_runner_is_done(ar) && uses_volume(ar, volume))
+        if (alloc_runner_is_removed(ar) && !alloc_runner_is_done(ar) &&
+            volume_find_request(ar->ctx.group, ar->ctx.alloc->name, volume))
             return true;
     }
     return false;

@@ -45,13 +45,6 @@ void volumes_clear(struct ledger *l)
 
 /* --- writers --- */
 
-const struct omap *alloc_volume_requests(const struct allocation *a)
-{
-    static const struct omap none;
-    const struct task_group *g = a->job ? job_find_group(a->job, a->task_group) : NULL;
-    return g ? &g->volumes : &none;
-}
-
 bool volumes_are_used_by(const struct allocation *x)
 {
     return !alloc_client_terminal(x) || x->client_status == ALLOC_LOST;

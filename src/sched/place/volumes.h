@@ -51,6 +51,5 @@ const char *volumes_refusal(const struct snap *snap, const struct node *n, const
 
 /* These serve the state machine (volumes_admit.c). */
 bool volumes_admit(const struct admission *check);
-const struct omap *alloc_volume_requests(const struct allocation *a);
 const char *volume_source_or_abort(struct arena *a, const struct volume_request *q,
                                    const char *alloc_name);

@@ -33,8 +33,8 @@ static const struct allocation *pick_one(const struct reconciler *r, const struc
     if (is_needed_plugin(r, a) && is_needed_plugin(r, b))
         return a->create_index > b->create_index ? a : b;
     const int ua = alloc_urgency_to_leave(a), ub = alloc_urgency_to_leave(b);
-    /* One that leaves only for a replacement goes on serving if its rival does not. */
-    if (ua != ub && (MAX(ua, ub) > 1 || !is_proven(r, ua ? a : b) || is_proven(r, ua ? b : a)))
+    const bool only_leaving_serves = is_proven(r, ua ? a : b) && !is_proven(r, ua ? b : a);
+    if (ua != ub && (MAX(ua, ub) > 1 || !only_leaving_serves)) /* It may await a replacement. */
         return ua > ub ? b : a;
     return is_needed_plugin(r, a) ? a : is_needed_plugin(r, b) ? b : pick_returned(r, a, b);
 }

@@ -3,6 +3,7 @@
  * leader's controller decides all steps, so no change of a move is refused here. */
 #include "server/apply/fsm_move.h"
 
+#include "server/apply/fsm_volumes.h"
 #include "state/moves.h"
 #include "state/write.h"
 
@@ -18,34 +19,13 @@ static void store_reservation(struct fsm_apply *f, struct reservation *r)
         state_upsert_reservation(f->st, r);
 }
 
-/* No service has proven the volumes that a failed move leaves on its target, so their old copies
- * may be the only good ones. A node of an earlier release could not replace such a copy later. */
-static void keep_old_copies(struct fsm_apply *f, const struct move *m)
-{
-    const struct move *old = state_get_move(f->snap, &m->id);
-    const struct node *source = state_get_node(f->snap, &m->source_id);
-    const bool fails_now = m->step == MOVE_ABANDONED && !m->keeps_home && old &&
-                           (move_is_under_way(old) || old->keeps_home);
-    if (!fails_now || m->cause == MOVE_RETURN || !source ||
-        !smap_get(&source->attributes, VOLUME_STAGES_ATTRIBUTE))
-        return;
-    OBJS_FOR (const struct move_volume, each, m->volumes) {
-        const struct volume *v = state_get_volume(f->snap, &each->id);
-        if (!v || !uuid_eq(&v->node_id, &m->target_id) || !volume_has_copy_on(v, &m->source_id))
-            continue;
-        struct volume now = *v;
-        now.kept_on = m->source_id;
-        state_upsert_volume(f->st, &now);
-    }
-}
-
 void fsm_store_moves(struct fsm_apply *f)
 {
     const struct command *c = f->cmd;
     for (size_t i = 0; i < c->alloc_transition.forgotten_moves.n; i++)
         state_delete_move(f->st, &c->alloc_transition.forgotten_moves.items[i]);
     OBJS_FOR (const struct move, m, c->alloc_transition.moves) {
-        keep_old_copies(f, m);
+        fsm_judge_old_copies(f, m);
         state_upsert_move(f->st, m);
     }
     OBJS_FOR (const struct reservation, r, c->alloc_transition.released) {

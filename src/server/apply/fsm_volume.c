@@ -10,22 +10,6 @@
 
 /* --- users of a volume --- */
 
-const struct volume_request *volume_find_request(const struct omap *all, const char *alloc_name,
-                                                 const char *name)
-{
-    for (size_t i = 0; i < all->n; i++) {
-        const struct volume_request *q = all->items[i].value;
-        if (streq(q->type, "host") && volume_source_is(q, alloc_name, name))
-            return q;
-    }
-    return NULL;
-}
-
-const struct volume_request *volume_use_of(const struct allocation *x, const char *name)
-{
-    return volume_find_request(alloc_volume_requests(x), x->name, name);
-}
-
 /* An allocation that was lost while the volume was unchanged can no longer start. */
 static bool may_use(const struct allocation *x, const struct volume *v)
 {
@@ -55,12 +39,6 @@ bool nodes_have_same_volumes(const struct node *a, const struct node *b)
         same = h && model_equal(&host_volume_schema, h, a->host_volumes.items[i].value, true);
     }
     return same;
-}
-
-static bool node_has_volume(const struct node *n, const struct volume *v)
-{
-    const struct host_volume *h = n ? omap_get(&n->host_volumes, v->name) : NULL;
-    return h && uuid_eq(&h->id, &v->id);
 }
 
 /* A volume is ready once its node is ready and reports it. */
@@ -224,28 +202,13 @@ static bool is_valid_move(const struct fsm_apply *f, const struct volume *old,
                 : streq(old->unfinished, VOLUME_MOVE) && uuid_eq(&v->node_id, &old->from_node);
 }
 
-static struct uuids copies_except(struct fsm_apply *f, const struct volume *v,
-                                  const struct uuid *node)
+static struct uuids ids_except(struct fsm_apply *f, struct uuids all, const struct uuid *id)
 {
     struct uuids others = {0};
-    for (size_t i = 0; v && i < v->copies.n; i++)
-        if (!uuid_eq(&v->copies.items[i], node) &&
-            uuids_add(f->arena, &others, &v->copies.items[i]) < 0)
+    for (size_t i = 0; i < all.n; i++)
+        if (!uuid_eq(&all.items[i], id) && uuids_add(f->arena, &others, &all.items[i]) < 0)
             abort();
     return others;
-}
-
-/* The old copies of a move belong together, so the failure of one transfer counts for all. */
-static bool has_failed_transfer(const struct fsm_apply *f, const struct volume *v)
-{
-    const struct move *m = state_move_of_volume(f->snap, v);
-    for (size_t i = 0; m && i < m->volumes.n; i++) {
-        const struct move_volume *each = m->volumes.items[i];
-        const struct volume *other = state_get_volume(f->snap, &each->id);
-        if (other && (other->failing_since || volume_is_kept_on(other, &v->node_id)))
-            return true;
-    }
-    return v->failing_since;
 }
 
 /* When a move ends, records its source, or its abandoned target, as a copy to delete. The source
@@ -255,27 +218,51 @@ static void update_copies(struct fsm_apply *f, const struct volume *old, struct 
 {
     const bool was_moving = old && streq(old->unfinished, VOLUME_MOVE);
     const bool is_returning = old && volume_is_unchanged_on(old, &v->node_id);
-    v->copies = copies_except(f, old, is_returning ? &v->node_id : &(struct uuid){{0}});
+    v->copies = ids_except(f, old ? old->copies : (struct uuids){0},
+                           is_returning ? &v->node_id : &(struct uuid){{0}});
     v->unchanged_on = is_returning ? v->node_id : (struct uuid){0};
     v->returned_at = old ? old->returned_at : 0;
-    v->kept_on = old ? old->kept_on : (struct uuid){0};
+    v->kept_on = old ? old->kept_on : (struct uuids){0};
     if (streq(v->unfinished, VOLUME_MOVE))
         return;
     v->from_node = (struct uuid){0};
     if (!was_moving)
         return;
     const bool has_arrived = uuid_eq(&v->node_id, &old->node_id);
-    const bool replaces = f->cmd->version >= MOVE_FORMAT && volume_has_copy_on(old, &old->node_id);
+    const bool replaces = f->cmd->version >= MOVE_FORMAT && volume_is_replacing_copy(old);
     if (replaces)
-        v->copies = copies_except(f, v, &old->node_id);
+        v->copies = ids_except(f, v->copies, &old->node_id);
     if (uuids_add(f->arena, &v->copies, has_arrived ? &old->from_node : &old->node_id) < 0)
         abort();
     if (has_arrived && f->cmd->version >= MOVE_FORMAT) {
         v->unchanged_on = old->from_node;
         v->returned_at = is_returning || replaces ? f->cmd->now : 0;
-        v->kept_on = (struct uuid){0};
-    } else if (replaces && has_failed_transfer(f, old)) {
-        v->kept_on = old->node_id;
+        v->kept_on = ids_except(f, v->kept_on, &v->node_id);
+    }
+}
+
+/* A move that fails leaves its volumes unproven, so the copies on its source are kept. A node of an
+ * earlier release could not replace such a copy later. A return leaves a node on which the service
+ * has failed, and so keeps nothing. */
+void fsm_judge_old_copies(struct fsm_apply *f, const struct move *m)
+{
+    const struct move *old = state_get_move(f->snap, &m->id);
+    const struct node *source = state_get_node(f->snap, &m->source_id);
+    const bool has_verdict =
+        old && move_is_under_way(old) && (move_has_ended(m) || m->step == MOVE_CLEANING);
+    if (!has_verdict || m->cause == MOVE_RETURN || !source ||
+        !smap_get(&source->attributes, VOLUME_STAGES_ATTRIBUTE))
+        return;
+    const bool keeps = m->step == MOVE_ABANDONED;
+    OBJS_FOR (const struct move_volume, each, m->volumes) {
+        const struct volume *v = state_get_volume(f->snap, &each->id);
+        if (!v || !volume_has_copy_on(v, &source->id) || volume_is_kept_on(v, &source->id) == keeps)
+            continue;
+        struct volume now = *v;
+        now.kept_on = ids_except(f, v->kept_on, &source->id);
+        if (keeps && uuids_add(f->arena, &now.kept_on, &source->id) < 0)
+            abort();
+        state_upsert_volume(f->st, &now);
     }
 }
 
@@ -448,11 +435,10 @@ static void forget_copy(struct fsm_apply *f, const struct volume *old)
     struct volume now = *old;
     const struct uuid *node = &f->cmd->volume.object->from_node;
     forget_report(f, node, &old->id);
-    now.copies = copies_except(f, old, node);
+    now.copies = ids_except(f, old->copies, node);
+    now.kept_on = ids_except(f, old->kept_on, node);
     if (uuid_eq(&old->unchanged_on, node))
         now.unchanged_on = (struct uuid){0};
-    if (uuid_eq(&old->kept_on, node))
-        now.kept_on = (struct uuid){0};
     state_upsert_volume(f->st, &now);
 }
 

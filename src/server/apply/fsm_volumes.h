@@ -3,6 +3,7 @@
  * volumes when a node changes or an allocation is placed. The state machine (fsm.h) calls the fsm_*
  * functions while it applies a log entry. The others are pure. */
 #pragma once
+#include "model/move.h"
 #include "server/apply/fsm_parts.h"
 
 /* Lists the allocations that may be using the volume. An allocation that was lost with its node
@@ -15,17 +16,6 @@ int volume_users(struct arena *a, const struct snap *snap, const struct volume *
 int volume_displaced_users(struct arena *a, const struct snap *snap, const struct volume *v,
                            struct objs *ret);
 
-/* Returns the allocation's request for the host volume of this name, or NULL. */
-const struct volume_request *volume_use_of(const struct allocation *x, const char *name);
-/* Does the same for the requests of a group, and an instance of that name. */
-const struct volume_request *volume_find_request(const struct omap *all, const char *alloc_name,
-                                                 const char *name);
-/* Returns whether the allocation is in that namespace and mounts a volume of that name. */
-static inline bool alloc_mounts(const struct allocation *x, const char *ns, const char *name)
-{
-    return streq(x->ns, ns) && volume_use_of(x, name);
-}
-
 bool nodes_have_same_volumes(const struct node *a, const struct node *b);
 /* Updates the node's volumes after it has reported them or its status has changed. */
 void fsm_update_node_volumes(struct fsm_apply *f, const struct node *n);
@@ -33,6 +23,9 @@ void fsm_update_node_volumes(struct fsm_apply *f, const struct node *n);
  * volumes are removed if the node set client.gc_volumes_on_node_gc; otherwise they can return with
  * it. */
 void fsm_forget_node_volumes(struct fsm_apply *f, const struct node *n);
+
+/* Keeps or releases the old copies of a move that is about to be stored with its verdict. */
+void fsm_judge_old_copies(struct fsm_apply *f, const struct move *m);
 
 /* Records that the tasks of an allocation may write to its volumes from now on. That begins with
  * its placement, or with the claim of its ephemeral disk if its node has to make one first. */

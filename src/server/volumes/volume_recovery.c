@@ -168,13 +168,19 @@ static int add_copy(struct arena *a, struct volume *v, const struct uuid *node)
     return volume_has_copy_on(v, node) ? 0 : uuids_add(a, &v->copies, node);
 }
 
+static void remove_id(struct uuids *list, const struct uuid *id)
+{
+    size_t others = 0;
+    for (size_t i = 0; i < list->n; i++)
+        if (!uuid_eq(&list->items[i], id))
+            list->items[others++] = list->items[i];
+    list->n = others;
+}
+
 static void remove_copy(struct volume *v, const struct uuid *node)
 {
-    size_t kept = 0;
-    for (size_t i = 0; i < v->copies.n; i++)
-        if (!uuid_eq(&v->copies.items[i], node))
-            v->copies.items[kept++] = v->copies.items[i];
-    v->copies.n = kept;
+    remove_id(&v->copies, node);
+    remove_id(&v->kept_on, node);
 }
 
 /* A whole copy is not listed for deletion while it may be the only or the newest one. A partial one
@@ -212,8 +218,6 @@ static void confirm_on_node(struct volume *v, const struct holder *h)
     v->returned_at = uuid_eq(&v->node_id, &h->node->id) ? v->returned_at : 0;
     v->node_id = h->node->id;
     remove_copy(v, &h->node->id);
-    if (uuid_eq(&v->kept_on, &h->node->id))
-        v->kept_on = (struct uuid){0};
     if (h->offered)
         v->host_path = h->offered->path;
     if (r->capacity > v->capacity && r->capacity_min <= r->capacity_max && r->capacity_min >= 0 &&
@@ -657,7 +661,7 @@ int volume_recovery_choose(struct arena *a, const struct snap *snap, const struc
     const struct volume_report *report = volume_report_of(n, &h->id);
     const bool is_settled = old && !old->unconfirmed && isempty(old->conflict);
     const bool gives_up_old_copy = is_settled && names_id && uuid_eq(&old->node_id, &n->id) &&
-                                   isempty(old->unfinished) && !uuid_is_zero(&old->kept_on);
+                                   isempty(old->unfinished) && old->kept_on.n;
     if (old && (!streq(old->ns, wanted->ns) ||
                 (is_settled && !volume_has_copy_on(old, &n->id) && !gives_up_old_copy)))
         return 0;
@@ -671,7 +675,7 @@ int volume_recovery_choose(struct arena *a, const struct snap *snap, const struc
     struct survey s = {.a = a, .snap = snap};
     int r = !v || (old && survey_nodes(&s) < 0) ? err_set(err, -ENOMEM, "out of memory") : 1;
     if (r > 0 && gives_up_old_copy)
-        v->kept_on = (struct uuid){0};
+        v->kept_on.n = 0;
     else if (r > 0 && is_settled)
         r = choose_old_copy(a, snap, v, &(struct holder){n, report, h}, names_id, now, err);
     else if (r > 0 && old)

@@ -92,17 +92,12 @@ static bool has_healthy_user(const struct snap *snap, const struct volume *v)
     return false;
 }
 
-static bool has_complete_copy(const struct node *n, const struct volume *v)
-{
-    const struct volume_report *report = volume_report_of(n, &v->id);
-    return report && !report->arriving && volume_has_copy_on(v, &n->id);
-}
-
 /* After a failure, the current data are trusted again once a service is healthy on them. */
 static bool may_be_only_good_copy(const struct snap *snap, const struct volume *v,
                                   const struct node *n)
 {
-    return volume_is_kept_on(v, &n->id) && has_complete_copy(n, v) && !has_healthy_user(snap, v);
+    return volume_is_kept_on(v, &n->id) && node_has_complete_copy(n, v) &&
+           !has_healthy_user(snap, v);
 }
 
 bool volume_copy_may_go(const struct snap *snap, const struct volume *v, const struct node *n)
@@ -124,7 +119,15 @@ static bool may_drop_copy(const struct work *w)
            (w->keep_data ? volume_copy_is_obsolete(snap, v, n) : volume_copy_may_go(snap, v, n));
 }
 
-static enum step step_after_entry(const struct work *w)
+static enum step drop_next_copy(struct work *w)
+{
+    if (!w->copies_to_drop.n)
+        return STEP_MARK_DELETED;
+    w->copy_on = w->copies_to_drop.items[--w->copies_to_drop.n];
+    return STEP_DROP_COPY;
+}
+
+static enum step step_after_entry(struct work *w)
 {
     switch (w->step) {
     case STEP_STORE:
@@ -133,7 +136,7 @@ static enum step step_after_entry(const struct work *w)
     case STEP_MARK_DELETED:
         return w->o.type == VOLUME_ROLLBACK ? STEP_EXECUTE : STEP_DELETE;
     case STEP_COPY_GONE:
-        return w->o.type == VOLUME_REMOVE ? STEP_MARK_DELETED : STEP_END;
+        return w->o.type == VOLUME_REMOVE ? drop_next_copy(w) : STEP_END;
     case STEP_COMMIT:
     case STEP_ABORT_MOVE:
         return uuid_is_zero(&w->copy_on) ? STEP_END : STEP_VERIFY;
@@ -273,7 +276,7 @@ static bool needs_copy(const struct work *w)
 static bool replaces_copy(const struct work *w)
 {
     cleanup_snap struct snap *snap = state_pin(w->s->state);
-    return needs_copy(w) && has_complete_copy(state_get_node(snap, &w->v->node_id), w->v);
+    return needs_copy(w) && node_has_complete_copy(state_get_node(snap, &w->v->node_id), w->v);
 }
 
 /* The old copy may have an earlier snapshot of the same name. */
@@ -834,12 +837,15 @@ static bool drain_is_overdue(struct server *s, const struct snap *snap, const st
     return n && n->drain && !drain_has_time(n, s->env->now(s->env));
 }
 
-/* Nothing else would delete a kept copy, but a deletion that is refused must leave it. */
-static bool deletes_kept_copy(struct work *w, const struct snap *snap, const struct volume *v)
+/* Nothing else would delete the kept copies, but a deletion that is refused must leave them. */
+static bool deletes_kept_copies(struct work *w, const struct snap *snap, const struct volume *v)
 {
     struct objs users = {0};
-    return v && isempty(v->unfinished) && !v->unconfirmed && v->copies.n == 1 &&
-           node_is_up(state_get_node(snap, &v->kept_on)) &&
+    for (size_t i = 0; i < v->copies.n; i++)
+        if (!volume_is_kept_on(v, &v->copies.items[i]) ||
+            !node_is_up(state_get_node(snap, &v->copies.items[i])))
+            return false;
+    return v->copies.n && isempty(v->unfinished) && !v->unconfirmed &&
            node_is_up(state_get_node(snap, &v->node_id)) &&
            volume_users(w->arena, snap, v, &users) == 0 && !users.n;
 }
@@ -872,8 +878,8 @@ void volume_work_start(struct server *s, struct rpc_call *call, const struct vol
         rpc_fail(call, 503, "out of memory");
     else if ((reserves || may_withdraw) && !(w->before = model_copy(&volume_schema, w->arena, old)))
         set_error(w, 503, "out of memory");
-    else if (may_withdraw && deletes_kept_copy(w, snap, old))
-        w->copy_on = old->kept_on;
+    else if (may_withdraw && deletes_kept_copies(w, snap, old))
+        w->copies_to_drop = w->before->copies;
     state_unpin(snap);
     if (!w)
         return;
@@ -882,8 +888,8 @@ void volume_work_start(struct server *s, struct rpc_call *call, const struct vol
     w->step = w->code ? STEP_END : reserves ? STEP_RESERVE : first[o->type];
     if (streq(o->method, "Snapshot"))
         w->step = STEP_CLEAR;
-    if (!uuid_is_zero(&w->copy_on))
-        w->step = STEP_DROP_COPY;
+    if (w->copies_to_drop.n)
+        w->step = drop_next_copy(w);
     volume_work_continue(w);
 }
 

@@ -297,8 +297,7 @@ static const char *find_fault(const struct world *w, const struct volume *v,
     const size_t host = world_find_host(w, &v->node_id)->number;
     if (!has_newest(d, host))
         return "is recorded on a node that lacks its newest data";
-    const size_t kept =
-        !uuid_is_zero(&v->kept_on); /* A failed return leaves the choice to a user. */
+    const size_t kept = v->kept_on.n; /* A failed move leaves the choice to a user. */
     return count_copies(d) > 1 + kept && !d->orphaned_at ? "has a second copy" : NULL;
 }
 

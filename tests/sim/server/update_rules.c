@@ -160,8 +160,7 @@ static bool has_found_later_room(const struct plan_view *p, const struct allocat
     state_volumes_by_node(&it, p->snap, &placed->node_id);
     for (const struct volume *v; (v = state_next(&it));)
         if (v->modify_index > p->c->plan.snapshot_index &&
-            volume_find_request(&job_find_group(p->job, placed->task_group)->volumes, placed->name,
-                                v->name))
+            volume_find_request(job_find_group(p->job, placed->task_group), placed->name, v->name))
             return true;
     state_allocs_by_node(&it, p->snap, &placed->node_id);
     for (const struct allocation *a; (a = state_next(&it));)

@@ -40,7 +40,7 @@ static const struct difference ours_alone[] = {
     {"JobApplyTagRequest", "Description"},
     {"AllocMetric", "VolumesMissing"},
     {"HostVolume", "Snapshots Unfinished FromNodeID CopyNodeIDs Failure FailingSince FailedNodeID "
-                   "Unconfirmed Conflict ChosenTime UnchangedOnNodeID ReturnTime KeptOnNodeID"},
+                   "Unconfirmed Conflict ChosenTime UnchangedOnNodeID ReturnTime KeptOnNodeIDs"},
     {"AllocsGetResponse", "Deferred Displaced"},
     {"HostVolumeStub", "Unfinished FromNodeID Failure FailingSince"},
     {"TaskGroupHostVolumeClaim", "AllocName"},

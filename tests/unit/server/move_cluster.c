@@ -182,8 +182,10 @@ static void delete_old_copies(void)
 {
     const struct objs all = copy_table(TABLE_VOLUMES, &volume_schema);
     OBJS_FOR (const struct volume, v, all) {
-        const struct uuid *node = v->copies.n && isempty(v->unfinished) ? v->copies.items : NULL;
-        if (!node || !is_up(node) || !is_up(&v->node_id) || volume_is_kept_on(v, node) ||
+        const struct uuid *node = NULL;
+        for (size_t i = 0; !node && i < v->copies.n && isempty(v->unfinished); i++)
+            node = volume_is_kept_on(v, &v->copies.items[i]) ? NULL : &v->copies.items[i];
+        if (!node || !is_up(node) || !is_up(&v->node_id) ||
             state_move_keeps_copy(fx_snap(cluster.f), v, node))
             continue;
         offer_volume(node, v->name, NULL);

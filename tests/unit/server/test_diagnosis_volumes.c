@@ -286,7 +286,8 @@ static void keep_copy_on_node_2(struct volume_report report)
     struct volume *v = copy_of_volume(1);
     v->failure = "no route";
     v->failing_since = cluster.v.now;
-    v->failed_node = v->kept_on = fx_id('n', 2);
+    v->failed_node = fx_id('n', 2);
+    uuids_add(cluster.f->a, &v->kept_on, &v->failed_node);
     uuids_add(cluster.f->a, &v->copies, &v->failed_node);
     store(v);
 }
@@ -306,6 +307,11 @@ static void a_service_that_is_not_healthy_is_told_of_the_copy_that_a_return_has_
                    "Host volume \"db\" could not return to a node.|*|");
     set_node_down(1);
     assert_matches(kept_copy_of(diagnoser(), "db"), "*could not return*");
+    struct volume *v = copy_of_volume(1);
+    v->failed_node = (struct uuid){0};
+    store(v);
+    assert_matches(kept_copy_of(diagnoser(), "db"),
+                   "The move of host volume \"db\" from node \"node-2\" has failed.|*");
 }
 
 static void the_partial_copy_of_a_failed_move_is_not_offered(void **state)

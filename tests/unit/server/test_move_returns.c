@@ -938,6 +938,25 @@ static void a_move_that_fails_without_a_return_keeps_its_old_copies(void **state
     assert_true(has_old_copy("db", 1) && has_old_copy("logs", 1));
 }
 
+/* The second move proves nothing about the data, because no service uses them. */
+static void a_kept_copy_outlasts_a_later_move_of_its_volume(void **state)
+{
+    add_volume("db", 1);
+    hold_replacement(DB);
+    faults.transfers_fail = true;
+    fail_replacement();
+    run_for(10 * 60);
+    faults.transfers_fail = false;
+    faults.pending_on_node_2 = NULL;
+    add_mover_node(3);
+    submit("web", "", DB "count = 0", 10);
+    DRAIN(2, 0);
+    run_for(5 * 60);
+    assert_int_equal(node_of_volume("db"), 3);
+    assert_true(has_old_copy("db", 1));
+    assert_false(has_old_copy("db", 2));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -995,6 +1014,7 @@ int main(void)
         MOVE_TEST(a_failed_return_keeps_the_old_copies_of_all_its_volumes),
         MOVE_TEST(a_service_that_has_returned_is_not_stopped_for_an_unproven_duplicate),
         MOVE_TEST(a_move_that_fails_without_a_return_keeps_its_old_copies),
+        MOVE_TEST(a_kept_copy_outlasts_a_later_move_of_its_volume),
         MOVE_TEST(a_drain_takes_a_volume_to_the_copy_that_a_failed_return_has_kept),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -25,6 +25,7 @@ static struct node *current_agent(struct srv *x, unsigned n)
 {
     struct node *m = volume_node(x->f, n);
     smap_set(x->f->a, &m->attributes, VOLUME_REPORTS_ATTRIBUTE, "true");
+    smap_set(x->f->a, &m->attributes, VOLUME_STAGES_ATTRIBUTE, "true");
     return m;
 }
 
@@ -375,11 +376,26 @@ static void an_operator_can_use_an_old_copy_if_the_volumes_data_are_missing(void
 
 /* --- returned --- */
 
+/* Stores the steps in which a move from that node fails. */
+static void abandon_move_from(struct srv *x, unsigned source)
+{
+    struct move m = {ID, "default", MOVE_DRAIN, .source_id = fx_id('n', source),
+                     .step = MOVE_STARTING};
+    objs_add(x->f->a, &m.volumes, &(struct move_volume){ID, "data"});
+    for (int i = 0; i < 2; i++, m.step = MOVE_ABANDONED) {
+        struct command *c = fx_command(x->f, CMD_ALLOC_TRANSITION);
+        c->alloc_transition.transition = model_new(&desired_transition_schema, x->f->a);
+        objs_add(x->f->a, &c->alloc_transition.moves, &m);
+        apply(x, c);
+    }
+}
+
 static void begin_return(struct srv *x)
 {
     holds(x, 2, (struct held){LATER});
     begin_move(x);
     finish_move(x);
+    abandon_move_from(x, 1);
     store(x, VOLUME_OP_SET, *stored_volume(x)); /* It has changed since it has arrived. */
     struct volume v = *stored_volume(x);
     v.node_id = fx_id('n', 1);
@@ -858,6 +874,26 @@ static void register_adopts_a_forgotten_volume_of_its_own_namespace(void **state
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, srv_close)
 
+static void all_kept_copies_are_deleted_with_their_volume(void **state)
+{
+    struct srv *x = *state;
+    fail_return(x);
+    holds(x, 3, (struct held){LATEST});
+    struct volume v = *stored_volume(x);
+    v.from_node = v.node_id;
+    v.node_id = fx_id('n', 3);
+    v.unfinished = VOLUME_MOVE;
+    store(x, VOLUME_OP_SET, v);
+    finish_move(x);
+    abandon_move_from(x, 2);
+    run(x);
+    assert_int_equal(stored_volume(x)->copies.n, 2);
+    node.calls[0] = 0;
+    call_on_volume(x, "HostVolume.Delete", (struct uuid[]){ID}, false);
+    assert_string_equal(node.calls, "Delete Delete Delete ");
+    assert_null(stored_volume(x));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -899,6 +935,7 @@ int main(void)
         TEST(a_volume_that_was_replaced_before_the_snapshot_is_not_adopted),
         TEST(a_volume_is_adopted_although_another_one_gets_a_conflict),
         TEST(register_adopts_a_forgotten_volume_of_its_own_namespace),
+        TEST(all_kept_copies_are_deleted_with_their_volume),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -266,7 +266,7 @@ static void add_arrived_volumes(struct survey *s, struct use *root, const struct
     struct state_iter it;
     state_volumes_by_node(&it, s->p->snap, &root->move->target_id);
     for (const struct volume *v; g && (v = state_next(&it));)
-        if (streq(v->ns, j->ns) && volume_find_request(&g->volumes, i->name, v->name) &&
+        if (streq(v->ns, j->ns) && volume_find_request(g, i->name, v->name) &&
             !omap_get(&s->n->host_volumes, v->name) && !move_has_volume(root->move, &v->id))
             add_to_move(s, root, v);
 }

@@ -48,11 +48,10 @@ static void read_volume(struct move_pass *p, struct active_move *am, const struc
     f->is_being_located |= volume_is_being_located(v);
     f->is_unusable |= volume_is_unusable(v);
     if (is_settled && uuid_eq(&v->node_id, &am->m.source_id)) {
-        const struct host_volume *namesake =
-            target ? omap_get(&target->host_volumes, v->name) : NULL;
         f->at_source++;
-        f->is_name_taken |= namesake && !volume_is_kept_on(v, &target->id) &&
-                            !(am->m.cause == MOVE_RETURN && uuid_eq(&namesake->id, &v->id));
+        f->is_name_taken |= target && omap_get(&target->host_volumes, v->name) &&
+                            !volume_is_kept_on(v, &target->id) &&
+                            !(am->m.cause == MOVE_RETURN && node_has_volume(target, v));
         f->is_unreachable |= needs_copy && !node_is_up(am->source);
         f->is_unmeasured |= needs_copy && am->source && !p->preview &&
                             volume_awaits_measurement(am->source, v, p->now);

@@ -164,7 +164,7 @@ static void add_leaving_volumes(struct move_pass *p, const struct active_move *a
         const struct node *n = state_get_node(p->snap, &v->node_id);
         if (!n || uuid_eq(&n->id, &am->m.source_id) || !streq(v->ns, am->m.ns) ||
             move_has_namesake(&am->m, &v->id, v->name) ||
-            !volume_find_request(&r->group->volumes, r->name, v->name))
+            !volume_find_request(r->group, r->name, v->name))
             continue;
         if (n->drain || streq(v->unfinished, VOLUME_MOVE))
             add_volume(p, v, q);
