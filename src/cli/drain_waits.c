@@ -141,7 +141,7 @@ static void add_stuck_moves(struct cli *c, const struct objs *allocs, const stru
                                   one_line(c->arena, nonull(m->reason))));
         if (m->wait == MOVE_WAIT_ROOM)
             add_placement_failure(c, m, out);
-        if (m->wait == MOVE_WAIT_ROOM && has_time)
+        if (m->wait == MOVE_WAIT_ROOM && has_time && drain_keeps_services(d))
             add_kept_services(c, allocs, m, d, out);
     }
     if (is_any_stuck && has_time)

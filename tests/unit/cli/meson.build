@@ -6,6 +6,7 @@ suites = {
   'test_csi.c': 'cli-csi',
   'test_deployment.c': 'cli-deployment',
   'test_disks.c': 'cli-disks',
+  'test_drain_dry_run.c': 'cli-drain-dry-run',
   'test_drain_volumes.c': 'cli-drain-volumes',
   'test_flags.c': 'cli-flags',
   'test_hollow.c': 'cli-hollow',

@@ -6,12 +6,7 @@
 #include "base/str.h"
 #include "cli/drain.h"
 #include "cli/moves.h"
-#include "tests/unit/cli/fake.h"
-#include "tests/unit/cmocka_all.h"
-
-#define ID "11111111-2222-3333-4444-555555555555"
-#define RUNS "aaaaaaaa-2222-3333-4444-555555555555"
-#define NODE "{\"ID\":\"" ID "\",\"Name\":\"n1\",\"Status\":\"ready\"}"
+#include "tests/unit/cli/drain_fixture.h"
 
 #define DRAINING                                                                                   \
     "{\"ID\":\"" ID "\",\"DrainStrategy\":{\"Deadline\":3600000000000,"                            \
@@ -166,7 +161,6 @@ static void an_empty_node_is_drained_at_once(void **state)
     fake_stop();
 }
 
-#define OF_WEB ",\"Namespace\":\"team\",\"JobID\":\"web\""
 #define BLOCKED                                                                                    \
     "[{\"ID\":\"" RUNS "\",\"Namespace\":\"other\",\"JobID\":\"web\",\"Status\":\"blocked\"},"     \
     "{\"ID\":\"" ID "\",\"Namespace\":\"team\",\"JobID\":\"web\",\"Status\":\"blocked\","          \
@@ -226,7 +220,6 @@ static void a_piped_drain_prints_no_control_characters(void **state)
     fake_stop();
 }
 
-#define THERE "bbbbbbbb-2222-3333-4444-555555555555"
 #define NEXT "cccccccc-2222-3333-4444-555555555555"
 #define MIGRATES                                                                                   \
     "\"TaskGroup\":\"g\",\"Job\":{\"TaskGroups\":[{\"Name\":\"g\",\"EphemeralDisk\":"              \
@@ -337,7 +330,6 @@ static void a_node_says_why_it_is_drained_and_what_that_waits_for(void **state)
 /* --- services --- */
 
 #define SERVICE OF_WEB ",\"TaskGroup\":\"app\",\"Job\":{\"Type\":\"service\"}"
-#define WEB "group \"app\" of job \"web\" in namespace \"team\""
 #define JOB(count, more)                                                                           \
     "{\"ID\":\"web\",\"TaskGroups\":[{\"Name\":\"app\",\"Count\":" count                           \
     ",\"Tasks\":[{\"Name\":\"t\"}]" more "}]}"
@@ -356,17 +348,6 @@ static void a_node_says_why_it_is_drained_and_what_that_waits_for(void **state)
     {                                                                                              \
         "GET", "/v1/evaluation/" RUNS, 200, NO_ROOM                                                \
     }
-
-static struct ran run_against(const struct canned *answers, const char *line, int code,
-                              const char *text)
-{
-    fake_start(answers);
-    struct ran r = run_cli(line);
-    fake_stop();
-    if (r.code != code || (!strstr(r.out, text) && !strstr(r.err, text)))
-        fail_msg("expected %d and \"%s\", but got %d:\n%s%s", code, text, r.code, r.out, r.err);
-    return r;
-}
 
 static struct ran force_drain(const struct canned *answers, int code, const char *text)
 {
@@ -980,47 +961,7 @@ static void a_hidden_move_of_an_earlier_drain_does_not_count(void **state)
     assert_null(strstr(run_against(answers, "node drain -monitor " ID, 0, "").out, "token"));
 }
 
-/* --- the dry run --- */
-
-#define PLANNED(status, body)                                                                      \
-    {"GET", "/v1/nodes", 200, "[" NODE "]"}, {"GET", "/v1/node/" ID, 200, NODE},                   \
-    {                                                                                              \
-        "PUT", "/v1/node/" ID "/drain/plan", status, body                                          \
-    }
-#define MOVED                                                                                      \
-    "{\"ID\":\"" RUNS "\",\"Namespace\":\"default\",\"Name\":\"api.g[0]\",\"Action\":\"move\","    \
-    "\"NodeName\":\"n2\",\"NodeID\":\"" THERE "\"}"
-#define UNPLACED                                                                                   \
-    "{\"Action\":\"no-place\",\"TaskGroup\":\"app\"" OF_WEB                                        \
-    ",\"Metrics\":{\"NodesEvaluated\":1,\"NodesExhausted\":1}}"
-
-static void a_dry_run_shows_what_moves_where(void **state)
-{
-    static const struct canned answers[] = {PLANNED(200, "{\"Allocations\":[" MOVED "]}"), {NULL}};
-    run_against(answers, "node drain -dry-run -ignore-system 1111", 0,
-                "aaaaaaaa  default    api.g[0]  moves to n2 (bbbbbbbb)\n");
-    assert_non_null(strstr(fake_body, "\"IgnoreSystemJobs\": true"));
-    run_against(answers, "node drain -enable -dry-run -json " ID, 0, "\"Action\": \"move\"");
-    assert_non_null(strstr(fake_url, "/drain/plan"));
-}
-
-static void a_dry_run_explains_once_what_has_no_place(void **state)
-{
-    static const struct canned answers[] = {
-        PLANNED(200, "{\"Allocations\":[" UNPLACED "," UNPLACED "],\"Unplaced\":3,\"Hidden\":1}"),
-        {NULL}};
-    struct ran r = run_against(answers, "node drain -dry-run " ID, 2,
-                               "No other node can take " WEB ":\n  * Resources exhausted on 1");
-    assert_null(strstr(strstr(r.out, "No other node") + 1, "No other node"));
-    assert_non_null(strstr(r.out, "may not read: 1\n"));
-    assert_non_null(strstr(r.out, "3 could not be placed"));
-}
-
-static void a_dry_run_says_when_the_agent_does_not_know_it(void **state)
-{
-    static const struct canned answers[] = {PLANNED(405, "Invalid method"), {NULL}};
-    run_against(answers, "node drain -dry-run " ID, 1, "too old for -dry-run");
-}
+/* --- flags and leaders --- */
 
 static void sends(const char *line, const char *body)
 {
@@ -1138,6 +1079,24 @@ static void a_service_is_checked_if_its_move_has_lasted_into_the_drain(void **st
     }
 }
 
+#define WITH_DOWNTIME                                                                              \
+    "{\"ID\":\"" ID "\",\"DrainStrategy\":{\"AllowDowntime\":true},\"ModifyIndex\":7}"
+
+static void a_drain_that_allows_downtime_does_not_say_that_a_service_is_kept(void **state)
+{
+    static const struct canned answers[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        {"GET", "/v1/node/" ID, 200, WITH_DOWNTIME},
+        {"GET", "/v1/node/" ID, 200, WITH_DOWNTIME},
+        {"GET", "/v1/node/" ID, 200, AFTER("canceled")},
+        {"GET", "/v1/node/" ID "/allocations", 200, ONE("running", SERVICE)},
+        LISTS(MOVE("planned", LACKS_MEMORY)),
+        {NULL},
+    };
+    const struct ran r = run_against(answers, "node drain -monitor " ID, 1, "again with -force");
+    assert_null(strstr(r.out, "is kept"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1180,9 +1139,6 @@ int main(void)
         cmocka_unit_test(an_evaluation_that_awaits_only_copies_has_not_failed),
         cmocka_unit_test(the_move_of_a_canary_is_marked),
         cmocka_unit_test(a_drain_says_that_orphans_still_run),
-        cmocka_unit_test(a_dry_run_shows_what_moves_where),
-        cmocka_unit_test(a_dry_run_explains_once_what_has_no_place),
-        cmocka_unit_test(a_dry_run_says_when_the_agent_does_not_know_it),
         cmocka_unit_test(a_drain_is_asked_for_as_it_is_wanted),
         cmocka_unit_test(flags_of_a_drain_that_contradict_are_refused),
         cmocka_unit_test(a_drain_is_followed_through_a_change_of_the_leader),
@@ -1195,6 +1151,7 @@ int main(void)
         cmocka_unit_test(a_service_is_checked_if_its_move_has_lasted_into_the_drain),
         cmocka_unit_test(a_transfer_shows_no_old_progress),
         cmocka_unit_test(a_volume_is_said_to_move_only_while_its_move_copies),
+        cmocka_unit_test(a_drain_that_allows_downtime_does_not_say_that_a_service_is_kept),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
