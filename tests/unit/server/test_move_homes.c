@@ -789,17 +789,20 @@ static void a_drain_says_that_it_waits_for_the_deletion_of_an_old_copy(void **st
     assert_matches(move_of("web")->reason, "*old copy");
 }
 
-/* The second instance of "ring" cannot start beside the first, which therefore waits for the limit.
- */
+/* Each job lacks an instance that cannot start on the node which has its volume. */
 static void a_move_that_waits_for_a_missing_instance_keeps_its_planned_room(void **state)
 {
-    add_volume("db", 1);
-    start("ring", "", MOUNT_AS(VOLUME_SINGLE_WRITER, "db", "sticky = true") "count = 2", 600);
-    start("rival", "", "", 400);
+    start("rival", "priority = 40", "", 400);
     add_mover_node(2);
-    start("filler", "", ON_NODE(2), 300);
+    add_mover_node(3);
+    add_volume("x[0]", 1);
+    add_volume("x[1]", 2);
+    start("filler", "", ON_NODE(3), 300);
+    start("k", "", SHARD NOT_ON_NODE(2) "count = 2", 600);
+    start("l", "", SHARD NOT_ON_NODE(1) "count = 2", 10);
+    begin_drain(2, &(struct drain_strategy){0});
     DRAIN(1, 0);
-    assert_int_equal(move_of("ring")->wait, MOVE_WAIT_LIMIT);
+    assert_int_equal(move_of("k")->wait, MOVE_WAIT_LIMIT);
     assert_kept("rival", "1", MOVE_WAIT_ROOM);
 }
 
