@@ -68,6 +68,8 @@ static const struct field node_volume_reply_fields[] = {
     F(7, birth_time, "BirthTime", NULL, FT_INT, B, .flags = FF_OMIT),
     F(8, marker_done, "MarkerDone", NULL, FT_BOOL, B, .flags = FF_OMIT),
     F(9, described, "Described", NULL, FT_OBJ, B, .flags = FF_OMIT, .sub = &volume_schema),
+    F(10, snapshots, "SnapshotNames", NULL, FT_STRS, B, .flags = FF_OMIT),
+    F(11, lists_snapshots, "ListsSnapshots", NULL, FT_BOOL, B, .flags = FF_OMIT),
 };
 SCHEMA(node_volume_reply_schema, "ClientHostVolumeCreateResponse", node_volume_reply_fields);
 #undef S

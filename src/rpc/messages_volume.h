@@ -63,7 +63,11 @@ struct node_volume_reply {
     int64_t used;     /* Bytes used by the volume or snapshot, or -1 if unknown. Not in Nomad. */
     /* With these, .Usage identifies the directory, which other nodes may share. 0 means unknown. */
     int64_t inode, birth_time;
-    bool marker_done;         /* .Usage has created or removed the marker. */
+    bool marker_done; /* .Usage has created or removed the marker. */
+    /* For a request with a marker or with `vouches`, these are the names of the copy's snapshots.
+     * A node that cannot tell, or that runs an earlier release, leaves the flag unset. */
+    struct strs snapshots;
+    bool lists_snapshots;
     struct volume *described; /* The node's record, if the request has `describe`. */
 };
 

@@ -28,6 +28,7 @@ server_lib = static_library(
   'methods/variable_endpoint.c', 'keys/variable_forward.c', 'keys/kek_store.c', 'keys/aead.c', 'variable_rules.c',
   'keys/sha256.c', 'keys/signing.c', 'keys/claims_cache.c', 'apply/volume_rules.c', 'volumes/volume_controller.c', 'volumes/volume_move.c', 'volumes/volume_names.c',
   'replay.c', 'snapshot_files.c', 'snapshot_schedule.c', 'volumes/volume_recovery.c',
+  'volumes/volume_snapshots.c',
   'volumes/volume_work.c', 'methods/volume_endpoint.c', 'methods/volume_claim_endpoint.c',
   'apply/references.c', 'methods/region_check.c', 'access/token_links.c',
   'controllers/shape.c', 'methods/diagnosis_endpoint.c',

@@ -111,6 +111,9 @@ def test_a_volume_is_restored_from_its_snapshot(volume):
     volume.call("SnapshotDelete", Snapshot="monday")  # The servers always send this first.
     volume.call("Snapshot", Snapshot="monday")
     assert volume.vm.run("ls", f"{HERE}/.snapshots/{volume.id}/monday") == "early\n"
+    volume.call("Usage", CreateMarker=7)
+    assert volume.call("Usage", Vouches=True)["SnapshotNames"] == ["monday"]
+    assert volume.vm.run("find", volume.path, "-name", ".nomad-move-*") == ""
     volume.vm.run("rm", f"{volume.path}/early")
     assert volume.fill(20, "late")
     volume.call("Restore", Snapshot="monday")

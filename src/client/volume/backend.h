@@ -30,6 +30,7 @@ struct backend_request {
     const char *run_dir;                  /* The directory with nomad-helper's socket. */
     const char *thin_pool;                /* The LVM thin pool for new volumes. */
     int64_t create_marker, remove_marker; /* For BACKEND_MEASURE; see volume_identity.h. */
+    bool vouches;                         /* It is copied from node_volume_args. */
 };
 struct backend_result {
     const char *path; /* The volume's path. The caller presets it if it is known. */
@@ -40,6 +41,8 @@ struct backend_result {
     int64_t inode, birth_time; /* Set for BACKEND_MEASURE; see volume_identity.h. */
     /* BACKEND_MEASURE has created or found the marker file. */
     bool marker_done;
+    struct strs snapshots; /* BACKEND_MEASURE sets these two for a marker or for `vouches`. */
+    bool lists_snapshots;
     struct strs garbage; /* Directory trees that the caller removes in the background. */
 };
 

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "client/volume/manager_internal.h"
 #include "client/volume/plugin.h"
+#include "client/volume/volume_copy.h"
 #include "client/volume/volume_dir.h"
 #include "client/volume/volume_identity.h"
 
@@ -133,8 +134,12 @@ static void run_backend(struct env_work *w)
                     ?: m->run(&ch->request, ch->a, &ch->result, &ch->err);
     if (ch->error == 0 && is_own)
         ch->error = update_guard(ch);
-    if (ch->error == 0 && ch->request.verb == BACKEND_MEASURE)
-        ch->error = volume_identify(&ch->request, &ch->result, &ch->err);
+    if (ch->error || ch->request.verb != BACKEND_MEASURE)
+        return;
+    ch->error = volume_identify(&ch->request, &ch->result, &ch->err);
+    if (ch->vouches || ch->create_marker || ch->remove_marker)
+        ch->result.lists_snapshots =
+            volume_list_snapshots(&ch->request, ch->a, &ch->result.snapshots) == 0;
 }
 
 static void on_backend_done(struct env_work *w, struct client_env *env)
@@ -220,7 +225,8 @@ static bool start_backend(struct volume_change *ch)
                                            .run_dir = arena_strdup(ch->a, cf->run_dir),
                                            .thin_pool = cf->settings->host_volume_thin_pool,
                                            .create_marker = ch->create_marker,
-                                           .remove_marker = ch->remove_marker};
+                                           .remove_marker = ch->remove_marker,
+                                           .vouches = ch->vouches};
     ch->result = (struct backend_result){.path = ch->want->host_path, .used = -1};
     if (backend && backend->privileged) {
         int r =
@@ -344,6 +350,11 @@ static void send_response(struct volume_change *ch)
         .marker_done = ch->result.marker_done,
         .described = ch->describes ? describe_volume(call->arena, ch->want) : NULL,
         .used = ch->request.verb == BACKEND_CREATE || !ch->request.volume ? -1 : ch->result.used};
+    reply->lists_snapshots = ch->result.lists_snapshots;
+    for (size_t i = 0; reply->lists_snapshots && i < ch->result.snapshots.n; i++) {
+        const char *name = arena_strdup(call->arena, ch->result.snapshots.items[i]);
+        reply->lists_snapshots = name && strs_add(call->arena, &reply->snapshots, name) == 0;
+    }
     rpc_finish(call);
 }
 

@@ -67,7 +67,8 @@ struct volume_change {
     int64_t create_marker, remove_marker;
     bool describes;      /* The response is the record, and nothing is measured. */
     int64_t returned_at; /* It is copied from node_volume_args. */
-    bool from_stage, must_be_original, drops_copy; /* These are copied from node_volume_args. */
+    bool from_stage, must_be_original, drops_copy,
+        vouches;    /* These are copied from node_volume_args. */
     bool redefines; /* The request has something to record, even if it only asks for the usage. */
     int64_t phase;  /* The volume's phase before the change. */
     enum change_stage stage;

@@ -290,6 +290,7 @@ void volume_manager_call(struct volume_manager *mgr, enum volume_manager_op what
     ch->from_stage = what == MANAGER_OP_CREATE && args->from_stage;
     ch->must_be_original = args->must_be_original;
     ch->drops_copy = args->drops_copy;
+    ch->vouches = args->vouches;
     ch->call = call;
     ch->is_requested = true;
     call->cancel = on_cancel;

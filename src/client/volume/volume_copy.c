@@ -80,11 +80,31 @@ int volume_snapshot_parents(const struct backend_request *req, struct err *err)
     return mkdir(path, 0700) < 0 && errno != EEXIST ? err_errno(err, -errno, "%s", path) : 0;
 }
 
+static const char *snapshots_path(const struct backend_request *req, struct arena *a)
+{
+    return arena_printf(a, "%s/.snapshots/%s", req->volumes_dir, UUID_Z(&req->volume->id));
+}
+
+int volume_list_snapshots(const struct backend_request *req, struct arena *a, struct strs *ret)
+{
+    const char *path = snapshots_path(req, a);
+    cleanup_dir DIR *dir = path ? opendir(path) : NULL;
+    if (!dir)
+        return !path ? -ENOMEM : errno == ENOENT ? 0 : -errno;
+    for (struct dirent *e; (errno = 0, e = dir_next(dir));) {
+        if (e->d_name[0] == '.') /* It is unfinished. */
+            continue;
+        const char *name = arena_strdup(a, e->d_name);
+        if (!name || strs_add(a, ret, name) < 0)
+            return -ENOMEM;
+    }
+    return -errno;
+}
+
 int volume_snapshots_each(const struct backend_request *req, struct arena *a, volume_snapshot_fn fn,
                           void *ctx, struct err *err)
 {
-    const char *path =
-        arena_printf(a, "%s/.snapshots/%s", req->volumes_dir, UUID_Z(&req->volume->id));
+    const char *path = snapshots_path(req, a);
     cleanup_dir DIR *dir = path ? opendir(path) : NULL;
     int r = path ? 0 : -ENOMEM;
     for (struct dirent *e; r == 0 && (e = dir_next(dir));) {

@@ -10,6 +10,8 @@ int volume_snapshot_path(const struct backend_request *req, struct arena *a, con
                          struct err *err);
 /* Creates the directory that holds the volume's snapshots. */
 int volume_snapshot_parents(const struct backend_request *req, struct err *err);
+/* Appends the names of the volume's snapshots. Returns 0 or a negative errno. */
+int volume_list_snapshots(const struct backend_request *req, struct arena *a, struct strs *ret);
 typedef int (*volume_snapshot_fn)(void *ctx, const char *path, struct err *err);
 /* Calls `fn` with the path of each existing snapshot, and stops at the first error. Afterwards it
  * removes their parent directory if that is empty. */

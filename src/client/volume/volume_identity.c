@@ -8,7 +8,10 @@
 #include <sys/stat.h>
 #include <sys/vfs.h>
 
+#include "base/dir.h"
 #include "client/volume/volume_dir.h"
+
+#define MARKER_PREFIX ".nomad-move-"
 
 static int64_t inode_of(const struct statx *st)
 {
@@ -23,7 +26,7 @@ static int64_t birth_time_of(const struct statx *st)
 static bool handle_marker(const struct backend_request *req, int dir)
 {
     char name[40];
-    snprintf(name, sizeof(name), ".nomad-move-%lld",
+    snprintf(name, sizeof(name), MARKER_PREFIX "%lld",
              (long long)(req->create_marker ?: req->remove_marker));
     if (req->create_marker) {
         cleanup_fd int fd = openat(dir, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
@@ -33,6 +36,17 @@ static bool handle_marker(const struct backend_request *req, int dir)
         return false;
     (void)unlinkat(dir, name, 0); /* The directory is shared even if it is read-only here. */
     return true;
+}
+
+/* A transfer that fails before it has replaced an old copy leaves its marker there. */
+static void remove_old_markers(int parent)
+{
+    cleanup_dir DIR *dir = dir_from_fd(dir_open_nofollow(parent, "."));
+    struct stat st;
+    for (struct dirent *e; (e = dir_next(dir));)
+        if (has_prefix(e->d_name, MARKER_PREFIX) &&
+            fstatat(parent, e->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 && !st.st_size)
+            (void)unlinkat(parent, e->d_name, 0);
 }
 
 int volume_identify(const struct backend_request *req, struct backend_result *ret, struct err *err)
@@ -47,6 +61,8 @@ int volume_identify(const struct backend_request *req, struct backend_result *re
     ret->inode = inode_of(&st);
     ret->birth_time = birth_time_of(&st);
     ret->marker_done = handle_marker(req, dir);
+    if (req->vouches)
+        remove_old_markers(dir);
     return 0;
 }
 

@@ -7,8 +7,8 @@
 #include "client/volume/backend.h"
 
 /* Sets `inode` and `birth_time` for `ret->path`, and creates or removes the marker that the request
- * names. `marker_done` says whether the marker was created or found. It blocks, and runs on the
- * worker thread after BACKEND_MEASURE. */
+ * names. `marker_done` says whether the marker was created or found. A request that `vouches` for
+ * the copy removes all markers. It blocks, and runs on the worker thread after BACKEND_MEASURE. */
 int volume_identify(const struct backend_request *req, struct backend_result *ret, struct err *err);
 
 /* Checks the path that a plugin has returned or an operator has registered. Returns -ENOMEDIUM if

@@ -166,7 +166,8 @@ static int explain_wait(struct run *r, struct alloc_metric *m, const struct volu
         return 0;
     bool away = !n || node_is_away(n);
     const char *advice =
-        away
+        away && v->copies.n ? "`nomad job why` names the nodes that have an old copy"
+        : away
             ? arena_printf(r->a, "If it never comes back: nomad volume delete -type host -force %s",
                            UUID_Z(&v->id))
         : n->drain ? "The volume goes to another node, if one can have it"

@@ -13,6 +13,7 @@
 #include "server/volumes/volume_move.h"
 #include "server/volumes/volume_names.h"
 #include "server/volumes/volume_recovery.h"
+#include "server/volumes/volume_snapshots.h"
 #include "server/volumes/volume_work.h"
 #include "server/write.h"
 
@@ -379,14 +380,6 @@ static void handle_usage(void *impl, struct rpc_call *call)
 
 /* --- snapshots --- */
 
-static struct volume_snapshot *snapshot_of(const struct volume *v, const char *name)
-{
-    OBJS_FOR (struct volume_snapshot, x, v->snapshots)
-        if (streq(x->name, name))
-            return x;
-    return NULL;
-}
-
 static int add_snapshot(struct arena *a, struct volume *v, const struct volume_action *o,
                         const struct node_volume_reply *reply, nsec_t now)
 {
@@ -417,11 +410,11 @@ static void start_snapshot_action(struct server *s, struct rpc_call *call, struc
     if (!v)
         return;
     o.snapshot = args->name;
-    if (isempty(args->name) || strchr(args->name, '/') || args->name[0] == '.')
+    if (!volume_snapshot_name_is_valid(args->name))
         rpc_fail(call, 400, "a snapshot has a name, without a slash and a dot at its beginning");
-    else if (makes && snapshot_of(v, args->name))
+    else if (makes && volume_find_snapshot(v, args->name))
         rpc_fail(call, 409, "volume \"%s\" has a snapshot \"%s\" already", v->name, args->name);
-    else if (!makes && !snapshot_of(v, args->name))
+    else if (!makes && !volume_find_snapshot(v, args->name))
         rpc_fail(call, 404, "volume \"%s\" has no snapshot \"%s\"", v->name, args->name);
     else if (!isempty(v->unfinished)) /* Storing the result would mark that work as finished. */
         rpc_fail(call, 409, "volume \"%s\" has an unfinished operation (%s): try again later",

@@ -12,6 +12,7 @@
 #include "server/controllers/controller.h"
 #include "server/volumes/volume_move.h"
 #include "server/volumes/volume_recovery.h"
+#include "server/volumes/volume_snapshots.h"
 #include "server/volumes/volume_work_internal.h"
 #include "server/write.h"
 #include "state/moves.h"
@@ -285,13 +286,18 @@ static bool is_new_snapshot(const struct work *w, const struct volume_snapshot *
     cleanup_snap struct snap *snap = state_pin(w->s->state);
     const struct volume_report *source =
         volume_report_of(state_get_node(snap, &w->v->from_node), &w->v->id);
-    return volume_is_replacing_copy(w->v) && source && s->create_time > source->since;
+    return volume_is_replacing_copy(w->v) && source &&
+           (!s->create_time || s->create_time > source->since);
 }
 
 /* Snapshots share unchanged data with their predecessor. So each is copied into the volume and
  * snapshotted there, oldest first, and the volume has no size limit meanwhile. */
 static enum step copy_next_snapshot(struct work *w)
 {
+    if (w->surplus_snapshots.n) {
+        w->o.snapshot = w->surplus_snapshots.items[--w->surplus_snapshots.n];
+        return STEP_PRUNE;
+    }
     const struct objs *all = &w->v->snapshots;
     const struct volume_snapshot *s = w->snapshot < all->n ? all->items[w->snapshot] : NULL;
     w->o.snapshot = s ? s->name : NULL;
@@ -306,7 +312,7 @@ static enum step begin_copy(struct work *w)
 
 static enum step step_after_data(struct work *w)
 {
-    if (w->step != STEP_SIZE && w->v->snapshots.n && needs_copy(w))
+    if (w->step != STEP_SIZE && w->had_snapshots && needs_copy(w))
         return STEP_SIZE;
     w->copy_on = w->v->from_node;
     return STEP_AWAIT_OTHERS;
@@ -318,7 +324,7 @@ static enum step step_after_fill(struct work *w)
         w->is_staged = w->awaits_replacement = true;
         return STEP_AWAIT_OTHERS;
     }
-    if (w->step == STEP_REPLACE)
+    if (w->step == STEP_REPLACE || w->step == STEP_PRUNE)
         return copy_next_snapshot(w);
     if (w->step == STEP_FILL && w->o.snapshot)
         return STEP_SNAPSHOT;
@@ -351,8 +357,15 @@ static enum step step_after_marker(struct work *w, const struct node_volume_repl
         w->birth_time = reply->birth_time;
         w->marked = reply->marker_done;
         w->used = reply->used;
+        if (replaces_copy(w) && volume_find_unlisted_snapshots(w->arena, w->v, reply->snapshots,
+                                                               &w->surplus_snapshots) < 0) {
+            set_error(w, 503, "out of memory");
+            return STEP_END;
+        }
         return w->inode ? STEP_SEEK : begin_copy(w);
     }
+    if (reply->lists_snapshots)
+        volume_drop_missing_snapshots(w->v, reply->snapshots);
     w->keep_data = w->marked && reply->marker_done;
     if (w->keep_data)
         return step_after_data(w);
@@ -365,12 +378,33 @@ static enum step step_after_marker(struct work *w, const struct node_volume_repl
     return STEP_END;
 }
 
+/* The snapshots that the volume got on its present node are not those of the chosen copy. */
+static int use_snapshots_of_copy(struct work *w, const struct snap *snap,
+                                 const struct node_volume_reply *reply, struct err *err)
+{
+    const struct volume *old = state_get_volume(snap, &w->v->id);
+    const struct uuid *holder = !old                            ? &w->v->node_id
+                                : volume_is_replacing_copy(old) ? &old->from_node
+                                                                : &old->node_id;
+    const struct volume_report *present =
+        uuid_eq(holder, &w->v->node_id) ? NULL
+                                        : volume_report_of(state_get_node(snap, holder), &w->v->id);
+    return reply->lists_snapshots &&
+                   volume_take_over_snapshots(w->arena, w->v, reply->snapshots,
+                                              present ? present->since : INT64_MAX) < 0
+               ? err_set(err, -ENOMEM, "out of memory")
+               : 0;
+}
+
+/* The node has described a volume to adopt, or the copy that an operator has chosen. */
 static enum step step_after_description(struct work *w, const struct node_volume_reply *reply)
 {
     cleanup_snap struct snap *snap = state_pin(w->s->state);
     struct err err;
-    int r =
-        volume_recovery_complete(w->arena, snap, w->v, reply->described, server_stamp(w->s), &err);
+    int r = w->step == STEP_INSPECT
+                ? use_snapshots_of_copy(w, snap, reply, &err)
+                : volume_recovery_complete(w->arena, snap, w->v, reply->described,
+                                           server_stamp(w->s), &err);
     if (r == 0 && model_encoded_size(&volume_schema, w->v) > VOLUME_KIB << 10)
         r = err_set(&err, -EINVAL, "its definition is too large (the limit is %d KiB)", VOLUME_KIB);
     if (r < 0)
@@ -406,6 +440,9 @@ static void on_node_response(struct rpc_call *call)
         call->code = err_set(&call->err, 500, "the node's path is too long (the limit is %d bytes)",
                              PATH_MAX - 1);
     const bool has_no_copy = finds_no_copy(w, call);
+    if (call->code && w->call && w->step == STEP_DROP_COPY)
+        (void)err_wrap(&call->err, 0, "its kept copy on node %s cannot be deleted",
+                       UUID_Z(&w->copy_on));
     if (call->code && !has_no_copy && !(deletes && w->o.force))
         set_error(w, call->code, call->err.text);
     if (removes_copy(w) && call->code && !has_no_copy) {
@@ -413,10 +450,8 @@ static void on_node_response(struct rpc_call *call)
         rpc_call_free(call);
         return;
     }
-    if (w->o.type == VOLUME_ADOPT) {
+    if (w->o.type == VOLUME_ADOPT || w->step == STEP_INSPECT) {
         w->step = call->code ? STEP_END : step_after_description(w, reply);
-    } else if (w->step == STEP_INSPECT) {
-        w->step = call->code ? STEP_END : STEP_FOUND;
     } else if (w->step == STEP_VERIFY) {
         w->inode = reply->inode;
         w->birth_time = reply->birth_time;
@@ -702,6 +737,7 @@ void volume_work_continue(struct work *w)
         propose_volume(w, VOLUME_OP_SET, w->before);
         break;
     case STEP_CLEAR:
+    case STEP_PRUNE:
         call_node(w, "SnapshotDelete");
         break;
     case STEP_EXECUTE:
@@ -789,7 +825,11 @@ struct work *volume_work_new(struct server *s, const struct volume *v,
     struct arena *a = arena_new(0);
     struct work *w = a ? arena_new_of(a, struct work) : NULL;
     if (w)
-        *w = (struct work){.s = s, .arena = a, .v = model_copy(&volume_schema, a, v), .o = *o};
+        *w = (struct work){.s = s,
+                           .arena = a,
+                           .v = model_copy(&volume_schema, a, v),
+                           .o = *o,
+                           .had_snapshots = v->snapshots.n};
     if (w && w->v && (!o->snapshot || (w->o.snapshot = arena_strdup(a, o->snapshot)))) {
         list_add_tail(&s->volume_works->active, &w->link);
         return w;
@@ -843,6 +883,7 @@ static bool deletes_kept_copies(struct work *w, const struct snap *snap, const s
     struct objs users = {0};
     for (size_t i = 0; i < v->copies.n; i++)
         if (!volume_is_kept_on(v, &v->copies.items[i]) ||
+            state_move_keeps_copy(snap, v, &v->copies.items[i]) ||
             !node_is_up(state_get_node(snap, &v->copies.items[i])))
             return false;
     return v->copies.n && isempty(v->unfinished) && !v->unconfirmed &&

@@ -15,7 +15,8 @@ enum step {
     STEP_SEEK,    /* The source looks for it: a shared directory must not be copied over itself. */
     STEP_STAGE,   /* The target stores the source's data beside its old copy. */
     STEP_REPLACE, /* The target gives up its old copy for those data. */
-    STEP_FILL,    /* The target copies the source's data: each snapshot, then the volume. */
+    STEP_PRUNE, /* The target deletes a snapshot of its old copy that the volume has lost since. */
+    STEP_FILL,  /* The target copies the source's data: each snapshot, then the volume. */
     STEP_SNAPSHOT,     /* The target creates a snapshot of the copied data. */
     STEP_SIZE,         /* The target sets the volume's capacity. */
     STEP_AWAIT_OTHERS, /* The other volumes of the move are still being copied. */
@@ -45,18 +46,20 @@ struct work {
     struct volume *v;
     struct volume_action o;
     void (*done)(struct rpc_call *call, const struct volume *v);
-    size_t snapshot;             /* The number of snapshots that STEP_FILL has copied. */
-    struct uuid copy_on;         /* The node with the copy to delete, or zero. */
-    struct uuids copies_to_drop; /* A deletion of the volume begins with these kept copies. */
-    struct objs companions;      /* Its commit is also that of these works. */
-    struct volume *before;       /* The record that STEP_RELEASE restores, or NULL. */
-    int64_t inode, birth_time;   /* They identify the directory on the volume's own node. */
-    int64_t used;                /* The target's copy has this size at STEP_MARK, or -1. */
-    bool keep_data;              /* The copy may be that same directory. */
-    bool marked;                 /* STEP_MARK has created the marker. */
-    bool is_staged;              /* STEP_STAGE has succeeded. */
-    bool awaits_replacement;     /* STEP_REPLACE follows STEP_AWAIT_OTHERS. */
-    env_proposed_cb move_cb;     /* volume_propose_move() sets these two. */
+    size_t snapshot;               /* The number of snapshots that STEP_FILL has copied. */
+    struct strs surplus_snapshots; /* STEP_PRUNE has yet to delete these. */
+    struct uuid copy_on;           /* The node with the copy to delete, or zero. */
+    struct uuids copies_to_drop;   /* A deletion of the volume begins with these kept copies. */
+    struct objs companions;        /* Its commit is also that of these works. */
+    struct volume *before;         /* The record that STEP_RELEASE restores, or NULL. */
+    int64_t inode, birth_time;     /* They identify the directory on the volume's own node. */
+    int64_t used;                  /* The target's copy has this size at STEP_MARK, or -1. */
+    bool keep_data;                /* The copy may be that same directory. */
+    bool marked;                   /* STEP_MARK has created the marker. */
+    bool had_snapshots;            /* The record listed some when the operation began. */
+    bool is_staged;                /* STEP_STAGE has succeeded. */
+    bool awaits_replacement;       /* STEP_REPLACE follows STEP_AWAIT_OTHERS. */
+    env_proposed_cb move_cb;       /* volume_propose_move() sets these two. */
     void *move_ctx;
     enum step step;
     const char *method; /* The node method to call once the leadership is confirmed. */

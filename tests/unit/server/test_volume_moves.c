@@ -1084,6 +1084,18 @@ static void data_survive_any_history_and_leave_no_copy(void **state)
     its_data_are_safe(x);
 }
 
+static void a_move_skips_the_snapshots_that_its_source_lacks(void **state)
+{
+    struct srv *x = *state;
+    send_with_snapshots(x);
+    node.inode = node.creates_marker = true;
+    strs_add(x->f->a, &node.on_disk[0], "unlisted");
+    run_controller(x);
+    assert_string_equal(node.snapshots, "");
+    assert_int_equal(stored_volume(x)->snapshots.n, 0);
+    assert_int_equal(stored_volume(x)->capacity, 5 << 20);
+}
+
 int main(void)
 {
 #define TEST(fn) cmocka_unit_test_setup_teardown(fn, open_srv, srv_close)
@@ -1128,6 +1140,7 @@ int main(void)
         TEST(a_purge_does_not_forget_a_volume_that_is_still_elsewhere),
         TEST(a_node_that_dies_over_a_move_does_not_end_the_drain),
         TEST(data_survive_any_history_and_leave_no_copy),
+        TEST(a_move_skips_the_snapshots_that_its_source_lacks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -377,10 +377,11 @@ static void an_operator_can_use_an_old_copy_if_the_volumes_data_are_missing(void
 /* --- returned --- */
 
 /* Stores the steps in which a move from that node fails. */
-static void abandon_move_from(struct srv *x, unsigned source)
+static void abandon_move_from(struct srv *x, unsigned source, bool may_resume)
 {
     struct move m = {ID, "default", MOVE_DRAIN, .source_id = fx_id('n', source),
                      .step = MOVE_STARTING};
+    m.keeps_home = may_resume;
     objs_add(x->f->a, &m.volumes, &(struct move_volume){ID, "data"});
     for (int i = 0; i < 2; i++, m.step = MOVE_ABANDONED) {
         struct command *c = fx_command(x->f, CMD_ALLOC_TRANSITION);
@@ -395,7 +396,7 @@ static void begin_return(struct srv *x)
     holds(x, 2, (struct held){LATER});
     begin_move(x);
     finish_move(x);
-    abandon_move_from(x, 1);
+    abandon_move_from(x, 1, false);
     store(x, VOLUME_OP_SET, *stored_volume(x)); /* It has changed since it has arrived. */
     struct volume v = *stored_volume(x);
     v.node_id = fx_id('n', 1);
@@ -885,13 +886,60 @@ static void all_kept_copies_are_deleted_with_their_volume(void **state)
     v.unfinished = VOLUME_MOVE;
     store(x, VOLUME_OP_SET, v);
     finish_move(x);
-    abandon_move_from(x, 2);
+    abandon_move_from(x, 2, false);
     run(x);
     assert_int_equal(stored_volume(x)->copies.n, 2);
     node.calls[0] = 0;
     call_on_volume(x, "HostVolume.Delete", (struct uuid[]){ID}, false);
     assert_string_equal(node.calls, "Delete Delete Delete ");
     assert_null(stored_volume(x));
+}
+
+/* The volume has "both" from node 1, and has got "again" and "new" on node 2. */
+static void change_snapshots(struct srv *x)
+{
+    static struct volume_snapshot all[] = {{"both", EARLIER}, {"again", LATEST}, {"new", LATEST}};
+    struct volume v = *stored_volume(x);
+    v.snapshots = (struct objs){(void *[]){all, all + 1, all + 2}, ARRAY_LEN(all)};
+    store(x, VOLUME_OP_SET, v);
+    node = (struct mock_node){.inode = 1, .creates_marker = true};
+    for (size_t i = 0; i < ARRAY_LEN(all); i++) {
+        strs_add(x->f->a, &node.on_disk[0], i < 2 ? all[i].name : "deleted");
+        strs_add(x->f->a, &node.on_disk[1], all[i].name);
+    }
+}
+
+static void a_chosen_copy_brings_its_own_snapshots(void **state)
+{
+    struct srv *x = *state;
+    const char *list = "";
+    fail_return(x);
+    change_snapshots(x);
+    assert_int_equal(register_on(x, 1, "default", true), 0);
+    OBJS_FOR (const struct volume_snapshot, s, stored_volume(x)->snapshots)
+        list = arena_printf(x->f->a, "%s%s%s ", list, s->name, s->create_time ? "" : "?");
+    assert_string_equal(list, "both again? deleted? ");
+}
+
+static void a_return_deletes_the_snapshots_that_the_volume_has_lost(void **state)
+{
+    struct srv *x = *state;
+    begin_return(x);
+    change_snapshots(x);
+    run(x);
+    assert_on(x, 1);
+    assert_non_null(strstr(node.calls, "Fill Create SnapshotDelete Fill Snapshot SnapshotDelete"));
+    assert_string_equal(node.snapshots, "deleted both both again again again new new new ");
+}
+
+static void a_deletion_leaves_the_copy_to_which_a_volume_may_still_return(void **state)
+{
+    struct srv *x = *state;
+    fail_return(x);
+    abandon_move_from(x, 1, true);
+    call_on_volume(x, "HostVolume.Delete", (struct uuid[]){ID}, false);
+    assert_int_equal(x->code, 409);
+    assert_null(strstr(node.calls, "Delete"));
 }
 
 int main(void)
@@ -936,6 +984,9 @@ int main(void)
         TEST(a_volume_is_adopted_although_another_one_gets_a_conflict),
         TEST(register_adopts_a_forgotten_volume_of_its_own_namespace),
         TEST(all_kept_copies_are_deleted_with_their_volume),
+        TEST(a_chosen_copy_brings_its_own_snapshots),
+        TEST(a_return_deletes_the_snapshots_that_the_volume_has_lost),
+        TEST(a_deletion_leaves_the_copy_to_which_a_volume_may_still_return),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

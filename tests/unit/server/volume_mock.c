@@ -38,6 +38,8 @@ static void handle(void *impl, struct rpc_call *call)
     r->inode = node.inode;
     /* The volume has markers with the numbers that a task can guess. */
     r->marker_done = args->create_marker ? node.creates_marker : args->remove_marker < 1000000;
+    r->snapshots = node.on_disk[uuid_eq(&args->node_id, (struct uuid[]){fx_id('n', 2)})];
+    r->lists_snapshots = r->snapshots.n;
     if (node.silent)
         node.held = call;
     else if (node.code && (!node.fails || streq(node.fails, name)) && node.successes-- <= 0)

@@ -21,6 +21,7 @@ extern struct mock_node {
     bool silent;
     int64_t inode;
     bool creates_marker;
+    struct strs on_disk[2]; /* Unless it is empty, node 1 or 2 lists these snapshots. */
     struct rpc_call *held;
     char move_token[128]; /* The last token that a node received. */
 } node;
