@@ -22,6 +22,7 @@ static bool is_offered(struct move_pass *p, const struct active_move *am, const 
     /* With this mark, the scheduler would stop it first to use another volume of that name. */
     const struct task_group *g = am->m.volumes.n ? alloc_latest_group(x->job, x->alloc) : NULL;
     const bool is_next = !group_starts_first(g) && am->m.wait != MOVE_WAIT_TRANSFER &&
+                         move_may_lose_users(&am->m) &&
                          !map_get(&p->with_planned_target, uuid_key(&am->m.source_id));
     return (node_is_away(am->source) || (move_is_stuck(&am->m) && (!keeps || is_next))) &&
            limit_offer(p, x, !keeps);
