@@ -66,14 +66,25 @@ int state_note_former_users(const struct snap *v, const struct move *m, struct a
     return r;
 }
 
-bool state_moves_keep_alloc(const struct snap *v, const struct allocation *x)
+/* A restore erases the moves that came after its snapshot, and their claims. Its allocations are
+ * therefore tied to their volumes while those are being located, and wherever they are found.
+ * Returns such a volume, which has that name unless `name` is NULL. */
+static const struct volume *find_restored_volume(const struct snap *v, const struct allocation *x,
+                                                 const char *name)
 {
     struct state_iter it;
-    moves_with_volumes(&it, v, x->ns);
-    for (const struct move *m; (m = state_next(&it));)
-        if (has_used(v, x, m) && is_last_of_service(v, x))
-            return true;
-    return state_move_needs_alloc(v, x);
+    if (!x || x->create_index >= snap_restored(v) || snap_entry_version(v) < MOVE_FORMAT ||
+        !alloc_volume_requests(x)->n)
+        return NULL;
+    state_iter_all(&it, v, TABLE_VOLUMES);
+    for (const struct volume *volume; (volume = state_next(&it));) {
+        const bool may_be_here =
+            volume_is_being_located(volume) && uuid_eq(&volume->node_id, &x->node_id);
+        if ((may_be_here || uuids_has(volume->former_users, &x->id)) &&
+            (!name || streq(volume->name, name)) && alloc_mounts(x, volume->ns, volume->name))
+            return volume;
+    }
+    return NULL;
 }
 
 /* --- how long a claim lasts --- */
@@ -91,6 +102,17 @@ static bool awaits_successor(const struct snap *v, const struct allocation *x)
     const struct job *j = x && alloc_terminal(x) ? find_waiting_service(v, x->ns, x->job_id) : NULL;
     const struct task_group *g = j ? job_find_group(j, x->task_group) : NULL;
     return g && alloc_name_index(x->name) < g->count && is_last_of_service(v, x);
+}
+
+bool state_moves_keep_alloc(const struct snap *v, const struct allocation *x)
+{
+    struct state_iter it;
+    moves_with_volumes(&it, v, x->ns);
+    for (const struct move *m; (m = state_next(&it));)
+        if (has_used(v, x, m) && is_last_of_service(v, x))
+            return true;
+    return state_move_needs_alloc(v, x) ||
+           (find_restored_volume(v, x, NULL) && awaits_successor(v, x));
 }
 
 /* The event that lets the volumes be used again also wakes the placements that have been waiting. A
@@ -198,11 +220,11 @@ static const struct volume *find_volume(const struct snap *v, const struct move 
     return NULL;
 }
 
-bool state_volumes_may_be_moving(const struct snap *v, const char *ns)
+bool state_volumes_may_be_moving(const struct snap *v, const struct job *j)
 {
     struct state_iter it;
-    moves_with_volumes(&it, v, ns);
-    return state_next(&it);
+    moves_with_volumes(&it, v, j->ns);
+    return state_next(&it) || j->create_index < snap_restored(v);
 }
 
 /* Nobody knows how long a busy volume or a lost node takes, so only `sticky` waits for those. */
@@ -241,5 +263,9 @@ const struct uuid *state_volume_claimed_by_move(const struct snap *v, const stru
             claims_for(v, m, volume, j, instance, find_last_alloc(v, j->ns, j->id, instance)))
             return &volume->id;
     }
-    return NULL;
+    const bool is_restored = j->type == JOB_SERVICE && j->create_index < snap_restored(v);
+    const struct volume *own =
+        is_restored ? find_restored_volume(v, find_last_alloc(v, j->ns, j->id, instance), name)
+                    : NULL;
+    return own ? &own->id : NULL;
 }

@@ -25,9 +25,10 @@ const struct move *state_claimer_of_volume(const struct snap *v, const struct vo
  * allocation on their node, as after a purge. */
 bool state_move_owes_volume(const struct snap *v, const struct move *m, const struct job *j,
                             const struct uuid *node_id);
-/* Returns whether a move may claim a volume of the namespace, or bar a user from it. */
-bool state_volumes_may_be_moving(const struct snap *v, const char *ns);
+/* Returns whether a move may claim a volume for the job, or bar the job from one. */
+bool state_volumes_may_be_moving(const struct snap *v, const struct job *j);
 /* Returns the volume of that name that a move claims for this instance of the job, or NULL. A move
- * that has not begun does so too, unless it may lose its users (move_may_lose_users()). */
+ * that has not begun does so too, unless it may lose its users (move_may_lose_users()). So does one
+ * that a restore has erased, until the instance has been placed. */
 const struct uuid *state_volume_claimed_by_move(const struct snap *v, const struct job *j,
                                                 const char *instance, const char *name);

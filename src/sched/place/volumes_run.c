@@ -44,7 +44,7 @@ static int volumes_begin(struct run *r)
     }
     r->node_steps += all->n;
     d->awaits_request = r->in->arriving.n || r->l->holds.n || volumes_by_allocation(r->group) ||
-                        state_volumes_may_be_moving(r->l->snap, r->in->job->ns);
+                        state_volumes_may_be_moving(r->l->snap, r->in->job);
     r->f->ignores_volumes = r->in->arriving.n;
     return d->awaits_request ? USES_REQUEST | USES_CHECK : USES_SCAN;
 }

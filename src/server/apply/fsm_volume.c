@@ -6,6 +6,7 @@
 #include "model/migration.h"
 #include "sched/place/volumes.h"
 #include "server/apply/fsm_volumes.h"
+#include "state/move_claims.h"
 #include "state/moves.h"
 
 /* --- users of a volume --- */
@@ -338,6 +339,16 @@ static void displace_users(struct fsm_apply *f, const struct volume *old)
     }
 }
 
+/* The volume has left its recorded node in a move of which the state knows nothing. */
+static void note_erased_move(struct fsm_apply *f, const struct volume *old, struct volume *v)
+{
+    void *volumes[] = {&(struct move_volume){v->id, v->name}};
+    const struct move erased = {.ns = v->ns, .volumes = {volumes, 1}, .source_id = old->node_id};
+    if (f->cmd->version >= MOVE_FORMAT &&
+        state_note_former_users(f->snap, &erased, f->arena, v) < 0)
+        abort();
+}
+
 /* The leader has compared the record with the nodes' reports (server/volumes/volume_recovery.h).
  * The time of the record stays unless the volume's place changes, because reports are compared with
  * it. */
@@ -359,8 +370,10 @@ static void store_found(struct fsm_apply *f, const struct volume *old, struct vo
     v->unchanged_on = (struct uuid){0};
     v->state = old ? old->state : VOLUME_PENDING;
     v->state = derive_state(n, v);
-    if (changes_node)
+    if (changes_node) {
+        note_erased_move(f, old, v);
         displace_users(f, old);
+    }
     state_upsert_volume(f->st, v);
     fsm_put_evals(f);
 }

@@ -360,6 +360,16 @@ void locate_volume(const char *name, unsigned node)
     apply_volume(VOLUME_OP_FOUND, v, NULL);
 }
 
+void confirm_volumes_on(unsigned node)
+{
+    const struct objs all = copy_table(TABLE_VOLUMES, &volume_schema);
+    OBJS_FOR (struct volume, v, all) {
+        v->unconfirmed = false;
+        if (uuid_eq(&v->node_id, (struct uuid[]){fx_id('n', node)}))
+            apply_volume(VOLUME_OP_FOUND, v, NULL);
+    }
+}
+
 void set_volume_conflict(const char *name, bool is_unconfirmed)
 {
     struct volume *v = copy_volume(name);

@@ -66,6 +66,8 @@ void change_leader(void);
 void restore_snapshot(void);
 /* Records that a restore has found the volume on that node, which the nodes have reported. */
 void locate_volume(const char *name, unsigned node);
+/* Does the same for all volumes that are recorded on the node, which stay there. */
+void confirm_volumes_on(unsigned node);
 /* Records that node 3 has reported a newer copy, before or after the volume was confirmed. */
 void set_volume_conflict(const char *name, bool is_unconfirmed);
 /* Stops or resumes the controller, so that its next pass sees several changes at once. */

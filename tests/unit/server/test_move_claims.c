@@ -677,6 +677,47 @@ static void a_claim_outlasts_the_drain_of_the_node_on_which_the_move_has_failed(
     assert_string_equal(nodes_of("web"), "2");
 }
 
+/* The update is unfinished, so the scheduler would fall back to the version without the volume. */
+static void a_service_that_a_limit_keeps_does_not_leave_without_a_reservation(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", "count = 3\n", 10);
+    run_for(60);
+    start("web", "", "count = 3\n" MOUNT("db"), 500);
+    run_for(60);
+    add_mover_node(2);
+    DRAIN(1, 0);
+    assert_string_equal(nodes_of("web"), "112");
+}
+
+static void a_service_follows_its_volume_through_a_move_that_a_restore_has_erased(void **state)
+{
+    for (int is_off = 0; is_off < 2; is_off++, move_cluster_reset(state)) {
+        add_service_with_namesake();
+        const struct uuid id =
+            state_volume_on(fx_snap(cluster.f),
+                            state_get_node(fx_snap(cluster.f), (struct uuid[]){fx_id('n', 1)}),
+                            "db")
+                ->id;
+        set_eligibility(2, NODE_INELIGIBLE);
+        restore_snapshot();
+        confirm_volumes_on(3);
+        if (is_off)
+            set_node_down(1);
+        run_for(30);
+        offer_volume((struct uuid[]){fx_id('n', 2)}, "db", &id);
+        locate_volume("db", 2);
+        start("web", "", DB, 10); /* The fixture's correction brings no evaluation. */
+        collect_garbage();
+        start("web", "", DB, 10);
+        run_for(60);
+        assert_null(strchr(nodes_of("web"), '3'));
+        set_eligibility(2, NODE_ELIGIBLE);
+        run_for(60);
+        assert_string_equal(nodes_of("web"), "2");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -715,6 +756,8 @@ int main(void)
         MOVE_TEST(a_drain_has_failed_if_a_volume_stays_after_its_copy_has_begun),
         MOVE_TEST(the_way_back_keeps_the_only_write_access_to_a_volume),
         MOVE_TEST(a_claim_outlasts_the_drain_of_the_node_on_which_the_move_has_failed),
+        MOVE_TEST(a_service_that_a_limit_keeps_does_not_leave_without_a_reservation),
+        MOVE_TEST(a_service_follows_its_volume_through_a_move_that_a_restore_has_erased),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
