@@ -126,6 +126,33 @@ void data_bind(struct host *h, const struct allocation *x, struct volume_data *d
     objs_add(a, &host_facts.bindings, arena_memdup(a, &b, sizeof(b)));
 }
 
+/* --- moves that a restore has erased --- */
+
+static void note_left_users(struct world *w, struct volume_data *d)
+{
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    const struct volume *v = state_get_volume(snap, &d->definition->id);
+    struct state_iter it;
+    d->left_users = (struct uuids){0};
+    if (!v || !isempty(v->unfinished) || d->copies[world_find_host(w, &v->node_id)->number].exists)
+        return;
+    state_allocs_by_node(&it, snap, &v->node_id);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (!alloc_terminal(x) && !alloc_is_canary(x) && x->job->type == JOB_SERVICE &&
+            alloc_mounts(x, v->ns, v->name))
+            uuids_add(w->arena, &d->left_users, &x->id);
+}
+
+void data_check_restored_user(struct host *h, const struct allocation *x,
+                              const struct volume_data *d)
+{
+    OBJS_FOR (const struct volume_data, own, host_facts.volumes)
+        if (own != d && streq(own->definition->name, d->definition->name) &&
+            uuids_has(own->left_users, &x->previous_allocation))
+            world_fail(h->w, "data: %s starts on volume %.8s, but had %.8s before the restore",
+                       x->name, UUID_Z(&d->definition->id), UUID_Z(&own->definition->id));
+}
+
 /* --- the servers' records --- */
 
 /* After a restore, records may be wrong until the cluster has come to rest. */
@@ -171,7 +198,9 @@ void data_check_entry(struct world *w, const struct snap *snap, const struct com
             if (d->copies[i].exists && !state_get_node(snap, &w->hosts[i].id))
                 d->orphaned_at = w->v.now;
         if (v && !streq(v->unfinished, VOLUME_MOVE) && !state_get_node(snap, &v->node_id))
-            d->orphaned_at = w->v.now; /* After a restore, that node may have had no copy. */
+            d->orphaned_at = w->v.now;   /* After a restore, that node may have had no copy. */
+        if (!v || !isempty(v->conflict)) /* The servers could not locate it. */
+            d->left_users = (struct uuids){0};
         d->is_ambiguous &= count_copies(d) > 1;
         d->is_deleted |= d->is_doomed && v && streq(v->unfinished, VOLUME_DELETE);
         if (v)
@@ -198,8 +227,10 @@ void data_note_restore(struct world *w, struct objs bindings)
     host_facts.bindings = (struct objs){0};
     OBJS_FOR (struct binding, b, bindings)
         objs_add(w->arena, &host_facts.bindings, b);
-    OBJS_FOR (struct volume_data, d, host_facts.volumes)
+    OBJS_FOR (struct volume_data, d, host_facts.volumes) {
         d->is_ambiguous = count_copies(d) > 1;
+        note_left_users(w, d);
+    }
 }
 
 /* --- at rest --- */
