@@ -7,7 +7,7 @@ model_lib = static_library(
   'msgpack_head.c', 'msgpack_in.c',
   'msgpack_out.c', 'multiregion.c', 'node.c', 'ownership.c', 'quota.c', 'regexp.c', 'registration.c', 'resize.c', 'schema.c', 'task_systemd.c', 'usage.c', 'variable.c', 'version.c', 'volume.c',
   'common_strings.c', 'csi.c', 'csi_call.c', 'csi_rules.c', 'device.c', 'diagnosis.c', 'disk_sync.c', 'ending.c', 'group_change.c', 'instance.c', 'move.c', 'enrollment.c', 'job_wait.c', 'kinds.c', 'launch.c', 'legacy_resources.c', 'login.c', 'provider.c', 'release.c', 'work.c',
-  'move_text.c', 'volume_size.c',
+  'move_text.c', 'volume_size.c', 'volume_use.c',
   include_directories: root_inc,
   implicit_include_directories: false,
   override_options: optimize_under_sanitizers,

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "model/volume.h"
 
-#include "model/alloc.h"
 #include "model/json.h"
 #include "model/table.h"
 
@@ -135,24 +134,6 @@ const struct volume_request *volume_find_request(const struct task_group *g, con
         if (volume_source_is(g->volumes.items[i].value, alloc_name, name))
             return g->volumes.items[i].value;
     return NULL;
-}
-
-const struct omap *alloc_volume_requests(const struct allocation *a)
-{
-    static const struct omap none;
-    const struct task_group *g = a->job ? job_find_group(a->job, a->task_group) : NULL;
-    return g ? &g->volumes : &none;
-}
-
-const struct volume_request *volume_use_of(const struct allocation *x, const char *name)
-{
-    return x->job ? volume_find_request(job_find_group(x->job, x->task_group), x->name, name)
-                  : NULL;
-}
-
-bool alloc_mounts(const struct allocation *x, const char *ns, const char *name)
-{
-    return streq(x->ns, ns) && volume_use_of(x, name);
 }
 
 bool node_has_volume(const struct node *n, const struct volume *v)
