@@ -25,8 +25,10 @@ struct trial state_trial_after(const struct snap *v, const struct allocation *x)
     if (alloc_was_healthy(x) && (last == x || !alloc_was_healthy(last)) &&
         (!healthy || healthy->create_index < x->create_index))
         healthy = x;
+    const bool is_unneeded =
+        (i == &unrecorded ? (int)alloc_stop_reason(last) : i->stop_reason) == STOP_NOT_NEEDED;
     if (!healthy || healthy->create_index > x->create_index ||
-        (i->stop_reason == STOP_NOT_NEEDED && alloc_terminal(last)))
+        (is_unneeded && alloc_terminal(last)))
         return (struct trial){0};
     return (struct trial){healthy, last,
                           healthy == x || (!health_is_bad(x->deployment_status) &&
