@@ -93,6 +93,13 @@ static inline bool alloc_has_left(const struct allocation *x)
     return alloc_terminal(x) && (alloc_should_migrate(x) || alloc_stop_reason(x) == STOP_MIGRATING);
 }
 
+/* Returns whether the allocation has ended although the servers want it to run, without a failure.
+ * A service does that if a restore has brought back an allocation that its client has stopped. */
+static inline bool alloc_was_cut_short(const struct allocation *x)
+{
+    return x->desired_status == ALLOC_RUN && x->client_status == ALLOC_COMPLETE;
+}
+
 /* Returns whether the allocation is unhealthy or has failed, and has not been replaced. */
 static inline bool alloc_has_gone_wrong(const struct allocation *a)
 {

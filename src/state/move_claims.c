@@ -142,8 +142,24 @@ static bool awaits_eligibility(const struct snap *v, const struct move *m)
     return source && source->eligibility != NODE_ELIGIBLE;
 }
 
+/* A planned move takes over the claim of one that a restore has erased. */
+static bool has_restored_user(const struct snap *v, const struct move *m)
+{
+    OBJS_FOR (const struct move_volume, each, m->volumes) {
+        const struct uuids users = former_users_of(v, each);
+        for (size_t i = 0; snap_restored(v) && i < users.n; i++) {
+            const struct allocation *x = state_get_alloc(v, &users.items[i]);
+            if (awaits_successor(v, x) && find_restored_volume(v, x, each->name))
+                return true;
+        }
+    }
+    return false;
+}
+
 bool state_move_claims_volumes(const struct snap *v, const struct move *m)
 {
+    if (!m->claims_volumes && m->step == MOVE_PLANNED)
+        return has_restored_user(v, m);
     if (!m->claims_volumes) /* A restart on the source is no attempt to move them. */
         return m->volumes.n && move_is_under_way(m) && !move_has_returned(m);
     const struct uuid *holder = m->step == MOVE_DONE ? &m->target_id : &m->source_id;

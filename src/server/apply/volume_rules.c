@@ -449,6 +449,8 @@ static int consider_node(const struct snap *snap, const struct node *n, struct c
 static int compare_candidates(const void *left, const void *right)
 {
     const struct candidate *a = left, *b = right;
+    if (a->node->is_overdue != b->node->is_overdue)
+        return a->node->is_overdue ? 1 : -1;
     if (a->free_mb != b->free_mb)
         return a->free_mb > b->free_mb ? -1 : 1;
     return uuid_cmp(&a->node->id, &b->node->id);

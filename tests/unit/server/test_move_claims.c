@@ -718,6 +718,20 @@ static void a_service_follows_its_volume_through_a_move_that_a_restore_has_erase
     }
 }
 
+static void a_restored_service_starts_on_the_draining_node_that_has_its_volume(void **state)
+{
+    const struct uuid id = add_volume("db", 1)->id, target = fx_id('n', 2);
+    start("web", "", DB, 10);
+    add_mover_node(2);
+    restore_snapshot();
+    set_node_down(1);
+    offer_volume(&target, "db", &id);
+    DRAIN(2, 0);
+    locate_volume("db", 2);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "2");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -758,6 +772,7 @@ int main(void)
         MOVE_TEST(a_claim_outlasts_the_drain_of_the_node_on_which_the_move_has_failed),
         MOVE_TEST(a_service_that_a_limit_keeps_does_not_leave_without_a_reservation),
         MOVE_TEST(a_service_follows_its_volume_through_a_move_that_a_restore_has_erased),
+        MOVE_TEST(a_restored_service_starts_on_the_draining_node_that_has_its_volume),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /* Tests that a move keeps all that its services need at home, until they are healthy again. */
 #include "server/controllers/rebalance.h"
+#include "state/homes.h"
+#include "state/instances.h"
 #include "tests/unit/server/move_cluster.h"
 
 #define UNMARKED "migrate { max_parallel = 0 }\n" /* A drain never marks such an allocation. */
@@ -806,6 +808,51 @@ static void a_move_that_waits_for_a_missing_instance_keeps_its_planned_room(void
     assert_kept("rival", "1", MOVE_WAIT_ROOM);
 }
 
+/* A home would otherwise wait for ever, because nothing links the new allocation to the old one. */
+static void an_instance_that_was_scaled_away_and_has_started_again_is_not_on_trial(void **state)
+{
+    start("web", "", "", 10);
+    run_for(60);
+    const struct uuid id = newest_alloc("web")->id;
+    start("web", "", "count = 0", 10);
+    run_for(60);
+    struct command *c = fx_command(cluster.f, CMD_REAP); /* A move would keep the allocation. */
+    c->reap.seen_index = cluster.v.index;
+    objs_add(cluster.f->a, &c->reap.instances,
+             model_copy(&instance_schema, cluster.f->a,
+                        state_instance_of(fx_snap(cluster.f), newest_alloc("web"))));
+    apply(c);
+    start("web", "", "", 10);
+    run_for(60);
+    const struct snap *snap = fx_snap(cluster.f);
+    assert_null(state_trial_after(snap, state_get_alloc(snap, &id)).last);
+}
+
+static void volumes_go_to_a_node_that_responds(void **state)
+{
+    for (unsigned silent = 2; silent <= 3; silent++, move_cluster_reset(state)) {
+        start_db("", 10);
+        add_mover_node(2);
+        add_mover_node(3);
+        set_overdue(silent);
+        DRAIN(1, 0);
+        assert_int_equal(node_of_volume("db"), 5 - silent);
+    }
+}
+
+static void a_service_that_a_restore_has_stopped_starts_again_on_its_draining_node(void **state)
+{
+    start_db("", 10);
+    add_mover_node(2);
+    restore_snapshot();
+    set_overdue(2);
+    DRAIN(1, 0);
+    confirm_volumes_on(1);
+    send_report(report_of("db", ALLOC_COMPLETE, "Started,Killed", 1));
+    run_for(60);
+    assert_string_equal(nodes_of("db"), "1");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -857,6 +904,9 @@ int main(void)
         MOVE_TEST(an_instance_that_leaves_its_home_again_has_one_move),
         MOVE_TEST(drains_do_not_wait_for_each_others_missing_instances),
         MOVE_TEST(a_move_that_waits_for_a_missing_instance_keeps_its_planned_room),
+        MOVE_TEST(an_instance_that_was_scaled_away_and_has_started_again_is_not_on_trial),
+        MOVE_TEST(volumes_go_to_a_node_that_responds),
+        MOVE_TEST(a_service_that_a_restore_has_stopped_starts_again_on_its_draining_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -125,6 +125,7 @@ struct active_move *pass_want(struct move_pass *p, const struct move *wanted)
     } else if (is_same) {
         move_copy_failures(&m, stored);
     }
+    m.claims_volumes = m.claims_volumes || state_move_claims_volumes(p->snap, &m);
     struct active_move *am = pass_add(p, pass_prepare(p, &m));
     if (am)
         am->is_wanted = true;

@@ -112,7 +112,8 @@ static inline bool member_is_service(const struct member *x)
 static inline bool member_was_stopped(const struct member *x)
 {
     return member_is_service(x) && x->alloc &&
-           (alloc_has_left(x->alloc) || alloc_stop_reason(x->alloc) == STOP_LOST);
+           (alloc_has_left(x->alloc) || alloc_stop_reason(x->alloc) == STOP_LOST ||
+            alloc_was_cut_short(x->alloc));
 }
 static inline bool member_has_failed(const struct member *x)
 {

@@ -128,7 +128,8 @@ static bool follows_volumes(const struct survey *s, const struct job *j, const s
     const struct instance *i = state_instance_of(s->p->snap, x);
     if (!i || !uuid_eq(&i->alloc_id, &x->id) || !uuid_is_zero(&x->next_allocation))
         return false;
-    return alloc_should_migrate(x) || (j->type == JOB_SERVICE && alloc_was_lost_in_drain(x, s->n))
+    const bool is_interrupted = alloc_was_lost_in_drain(x, s->n) || alloc_was_cut_short(x);
+    return alloc_should_migrate(x) || (j->type == JOB_SERVICE && is_interrupted)
                ? j->type != JOB_SERVICE || job_facts_of(s->p, j)->is_waiting
                : j->type == JOB_SERVICE && i->result == RESULT_FAILED;
 }

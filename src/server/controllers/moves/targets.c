@@ -214,8 +214,8 @@ static int choose_nodes(struct move_pass *p, const struct active_move *am, struc
                       ? volume_find_nodes(p->a, p->snap, q->volumes, list_avoided_nodes(p, am),
                                           p->moves, budget, err, &q->nodes)
                       : list_ready_nodes(p, err, &q->nodes);
-    q->planned = planned;
-    prefer_node(q, &am->m.target_id);
+    if ((q->planned = planned && !planned->is_overdue ? planned : NULL))
+        prefer_node(q, &planned->id);
     OBJS_FOR (const struct volume, v, q->volumes)
         add_guests(p, v, q);
     return r;
