@@ -812,10 +812,11 @@ static void a_move_that_waits_for_a_missing_instance_keeps_its_planned_room(void
 static void an_instance_that_was_scaled_away_and_has_started_again_is_not_on_trial(void **state)
 {
     start("web", "", "", 10);
-    run_for(60);
     const struct uuid id = newest_alloc("web")->id;
     start("web", "", "count = 0", 10);
-    run_for(60);
+    struct allocation *end = report_of("web", ALLOC_COMPLETE, "Started,Killed", 1);
+    end->deployment_status->healthy = 1;
+    send_report(end);
     struct command *c = fx_command(cluster.f, CMD_REAP); /* A move would keep the allocation. */
     c->reap.seen_index = cluster.v.index;
     objs_add(cluster.f->a, &c->reap.instances,
