@@ -92,7 +92,7 @@ static void add_placement_failure(struct cli *c, const struct move *m, struct st
     OBJS_FOR (const struct move_instance, i, m->instances)
         if (!unplaced || streq(i->name, m->unplaced))
             unplaced = i;
-    if (!unplaced || !m->metrics)
+    if (!unplaced || unplaced->is_idle || !m->metrics)
         return;
     omap_set(c->arena, &failures, nonull(unplaced->task_group), m->metrics);
     add_once(c, out, blocked_text(c, unplaced->job_id, failures));
@@ -133,7 +133,8 @@ static void add_stuck_moves(struct cli *c, const struct objs *allocs, const stru
     OBJS_FOR (const struct move, m, *moves) {
         if (!move_is_stuck(m))
             continue;
-        is_any_stuck = true;
+        OBJS_FOR (const struct move_instance, i, m->instances)
+            is_any_stuck |= !i->is_idle; /* An unused volume stays, and holds nothing up. */
         OBJS_FOR (const struct move_volume, v, m->volumes)
             add_once(c, out,
                      arena_printf(c->arena, "Volume \"%s\" (%.8s) cannot move yet: %s",

@@ -441,8 +441,8 @@ static void on_node_response(struct rpc_call *call)
                              PATH_MAX - 1);
     const bool has_no_copy = finds_no_copy(w, call);
     if (call->code && w->call && w->step == STEP_DROP_COPY)
-        (void)err_wrap(&call->err, 0, "its kept copy on node %s cannot be deleted",
-                       UUID_Z(&w->copy_on));
+        call->code = err_wrap(&call->err, 409, "its kept copy on node %s cannot be deleted",
+                              UUID_Z(&w->copy_on));
     if (call->code && !has_no_copy && !(deletes && w->o.force))
         set_error(w, call->code, call->err.text);
     if (removes_copy(w) && call->code && !has_no_copy) {

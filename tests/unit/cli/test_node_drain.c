@@ -1097,6 +1097,21 @@ static void a_drain_that_allows_downtime_does_not_say_that_a_service_is_kept(voi
     assert_null(strstr(r.out, "is kept"));
 }
 
+static void a_job_that_only_names_a_stuck_volume_is_not_said_to_wait(void **state)
+{
+    static const struct canned answers[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        STILL_DRAINING,
+        {"GET", "/v1/node/" ID "/allocations", 200, "[]"},
+        LISTS("[{\"Step\":\"planned\",\"Instances\":[{\"JobID\":\"web\",\"Idle\":true}]" WITH_DB
+                  LACKS_MEMORY "}]"),
+        {NULL},
+    };
+    const struct ran r = run_against(answers, "node status -short " ID, 0, "cannot move yet");
+    assert_null(strstr(r.out, "waiting for capacity"));
+    assert_null(strstr(r.out, "-force"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1152,6 +1167,7 @@ int main(void)
         cmocka_unit_test(a_transfer_shows_no_old_progress),
         cmocka_unit_test(a_volume_is_said_to_move_only_while_its_move_copies),
         cmocka_unit_test(a_drain_that_allows_downtime_does_not_say_that_a_service_is_kept),
+        cmocka_unit_test(a_job_that_only_names_a_stuck_volume_is_not_said_to_wait),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
