@@ -81,20 +81,32 @@ static struct quota_use recount_usage(const struct snap *snap)
 }
 
 /* These reservations have the share of an instance that has no allocation. */
-static size_t count_reserved_shares(const struct snap *snap)
+static struct uuids list_reserved_shares(struct world *w, const struct snap *snap)
 {
     struct state_iter it;
-    size_t n = 0;
+    struct uuids ids = {0};
     state_iter_all(&it, snap, TABLE_RESERVATIONS);
     for (const struct reservation *r; (r = state_next(&it));)
-        n += !r->replaces_running;
-    return n;
+        if (!r->replaces_running)
+            uuids_add(w->arena, &ids, &r->id);
+    return ids;
 }
 
 void check_quota_before(struct world *w, const struct snap *snap)
 {
     w->quota_used = state_quota_used(snap, QUOTA);
-    w->reservations = count_reserved_shares(snap);
+    w->reserved_shares =
+        state_get_quota(snap, QUOTA) ? list_reserved_shares(w, snap) : (struct uuids){0};
+}
+
+/* The same plan can stop another instance, whose reservation then holds a share. */
+static bool has_used_reserved_share(struct world *w, const struct snap *snap)
+{
+    const struct uuids left = list_reserved_shares(w, snap);
+    for (size_t i = 0; i < w->reserved_shares.n; i++)
+        if (!uuids_has(left, &w->reserved_shares.items[i]))
+            return true;
+    return false;
 }
 
 void check_quota(struct world *w, const struct snap *snap, const struct command *c)
@@ -106,7 +118,7 @@ void check_quota(struct world *w, const struct snap *snap, const struct command 
     struct quota_use used = state_quota_used(snap, QUOTA), sum = recount_usage(snap);
     bool moved = c->type == CMD_NAMESPACES || c->type == CMD_QUOTAS || c->type == CMD_RESTORE;
     /* An instance that has stopped for a move has kept its share. */
-    moved |= c->type == CMD_PLAN && count_reserved_shares(snap) < w->reservations;
+    moved |= c->type == CMD_PLAN && has_used_reserved_share(w, snap);
     for (int i = 0; i < QUOTA_DIMENSIONS; i++) {
         int64_t limit = limits ? limits->limit.of[i] : 0;
         if (used.of[i] != sum.of[i])

@@ -86,8 +86,8 @@ struct world {
     struct map volume_copies;  /* volume_hosts.c keeps it, if the world is whole. */
     uint32_t broken_receivers; /* No transfer to these hosts succeeds. It has a bit for each. */
     size_t transfers;          /* So many have succeeded. */
-    struct quota_use quota_used; /* before the entry at hand */
-    size_t reservations;         /* So many had a share before the entry at hand. */
+    struct quota_use quota_used;  /* before the entry at hand */
+    struct uuids reserved_shares; /* These reservations held a share before the last entry. */
     struct kept kept[8];
     struct random_stream
         spoilers; /* It selects the plans that people_propose() makes impossible. */
