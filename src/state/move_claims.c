@@ -271,6 +271,12 @@ static bool claims_for(const struct snap *v, const struct move *m, const struct 
 const struct uuid *state_volume_claimed_by_move(const struct snap *v, const struct job *j,
                                                 const char *instance, const char *name)
 {
+    const bool is_restored = j->type == JOB_SERVICE && j->create_index < snap_restored(v);
+    const struct volume *own =
+        is_restored ? find_restored_volume(v, find_last_alloc(v, j->ns, j->id, instance), name)
+                    : NULL;
+    if (own) /* Another volume of that name may have come to its old node since the snapshot. */
+        return &own->id;
     struct state_iter it;
     moves_with_volumes(&it, v, j->ns);
     for (const struct move *m; j->type == JOB_SERVICE && (m = state_next(&it));) {
@@ -279,9 +285,5 @@ const struct uuid *state_volume_claimed_by_move(const struct snap *v, const stru
             claims_for(v, m, volume, j, instance, find_last_alloc(v, j->ns, j->id, instance)))
             return &volume->id;
     }
-    const bool is_restored = j->type == JOB_SERVICE && j->create_index < snap_restored(v);
-    const struct volume *own =
-        is_restored ? find_restored_volume(v, find_last_alloc(v, j->ns, j->id, instance), name)
-                    : NULL;
-    return own ? &own->id : NULL;
+    return NULL;
 }

@@ -732,6 +732,26 @@ static void a_restored_service_starts_on_the_draining_node_that_has_its_volume(v
     assert_string_equal(nodes_of("web"), "2");
 }
 
+static void a_restored_service_leaves_the_namesake_that_has_come_to_its_node(void **state)
+{
+    const struct uuid own = add_volume("db", 1)->id, first = fx_id('n', 1), second = fx_id('n', 2);
+    start("web", "", DB, 10);
+    add_mover_node(2);
+    restore_snapshot();
+    set_eligibility(2, NODE_INELIGIBLE);
+    offer_volume(&first, "db", NULL);
+    offer_volume(&second, "db", &own);
+    locate_volume("db", 2);
+    add_volume("db", 1);
+    DRAIN(1, 0);
+    send_report(report_of("web", ALLOC_COMPLETE, "Started,Killed", 1));
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "");
+    set_eligibility(2, NODE_ELIGIBLE);
+    run_for(2 * 60);
+    assert_string_equal(nodes_of("web"), "2");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -773,6 +793,7 @@ int main(void)
         MOVE_TEST(a_service_that_a_limit_keeps_does_not_leave_without_a_reservation),
         MOVE_TEST(a_service_follows_its_volume_through_a_move_that_a_restore_has_erased),
         MOVE_TEST(a_restored_service_starts_on_the_draining_node_that_has_its_volume),
+        MOVE_TEST(a_restored_service_leaves_the_namesake_that_has_come_to_its_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
