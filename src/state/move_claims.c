@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "state/move_claims.h"
 
+#include "model/migration.h"
 #include "state/state_impl.h"
 
 /* Returns the instance's newest allocation that is no canary, even if its job was purged since. */
@@ -67,8 +68,9 @@ int state_note_former_users(const struct snap *v, const struct move *m, struct a
 }
 
 /* A restore erases the moves that came after its snapshot, and their claims. Its allocations are
- * therefore tied to their volumes while those are being located, and wherever they are found.
- * Returns such a volume, which has that name unless `name` is NULL. */
+ * therefore tied to their volumes while their places are in doubt, and wherever they are found.
+ * So is one that its client had stopped since. Returns such a volume, which has that name unless
+ * `name` is NULL. */
 static const struct volume *find_restored_volume(const struct snap *v, const struct allocation *x,
                                                  const char *name)
 {
@@ -78,8 +80,9 @@ static const struct volume *find_restored_volume(const struct snap *v, const str
         return NULL;
     state_iter_all(&it, v, TABLE_VOLUMES);
     for (const struct volume *volume; (volume = state_next(&it));) {
+        const bool is_in_doubt = volume->unconfirmed || !isempty(volume->conflict);
         const bool may_be_here =
-            volume_is_being_located(volume) && uuid_eq(&volume->node_id, &x->node_id);
+            (is_in_doubt || alloc_was_cut_short(x)) && uuid_eq(&volume->node_id, &x->node_id);
         if ((may_be_here || uuids_has(volume->former_users, &x->id)) &&
             (!name || streq(volume->name, name)) && alloc_mounts(x, volume->ns, volume->name))
             return volume;

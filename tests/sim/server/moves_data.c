@@ -198,8 +198,8 @@ void data_check_entry(struct world *w, const struct snap *snap, const struct com
             if (d->copies[i].exists && !state_get_node(snap, &w->hosts[i].id))
                 d->orphaned_at = w->v.now;
         if (v && !streq(v->unfinished, VOLUME_MOVE) && !state_get_node(snap, &v->node_id))
-            d->orphaned_at = w->v.now;   /* After a restore, that node may have had no copy. */
-        if (!v || !isempty(v->conflict)) /* The servers could not locate it. */
+            d->orphaned_at = w->v.now; /* After a restore, that node may have had no copy. */
+        if (!v)
             d->left_users = (struct uuids){0};
         d->is_ambiguous &= count_copies(d) > 1;
         d->is_deleted |= d->is_doomed && v && streq(v->unfinished, VOLUME_DELETE);

@@ -752,6 +752,32 @@ static void a_restored_service_leaves_the_namesake_that_has_come_to_its_node(voi
     assert_string_equal(nodes_of("web"), "2");
 }
 
+static void a_restored_service_waits_for_its_volume_while_that_has_a_conflict(void **state)
+{
+    add_service_with_namesake();
+    restore_snapshot();
+    confirm_volumes_on(3);
+    set_volume_conflict("db", true);
+    set_node_down(1);
+    run_for(2 * 60);
+    assert_string_equal(nodes_of("web"), "");
+}
+
+static void a_service_that_a_restore_has_cut_short_keeps_its_volume(void **state)
+{
+    add_service_with_namesake();
+    restore_snapshot();
+    confirm_volumes_on(1);
+    confirm_volumes_on(3);
+    set_eligibility(1, NODE_INELIGIBLE);
+    send_report(report_of("web", ALLOC_COMPLETE, "Started,Killed", 1));
+    start("web", "", DB, 10);
+    assert_string_equal(nodes_of("web"), "");
+    set_eligibility(1, NODE_ELIGIBLE);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -794,6 +820,8 @@ int main(void)
         MOVE_TEST(a_service_follows_its_volume_through_a_move_that_a_restore_has_erased),
         MOVE_TEST(a_restored_service_starts_on_the_draining_node_that_has_its_volume),
         MOVE_TEST(a_restored_service_leaves_the_namesake_that_has_come_to_its_node),
+        MOVE_TEST(a_restored_service_waits_for_its_volume_while_that_has_a_conflict),
+        MOVE_TEST(a_service_that_a_restore_has_cut_short_keeps_its_volume),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
