@@ -612,6 +612,8 @@ static int choose_copy(const struct survey *s, struct volume *v, const struct ho
     return 1;
 }
 
+#define UNFINISHED_COPY "the node's copy is from an unfinished move, and may be incomplete"
+
 /* The copy that a move has left behind lacks whatever was written on the volume's present node. */
 static int choose_old_copy(struct arena *a, const struct snap *snap, struct volume *v,
                            const struct holder *chosen, bool names_id, nsec_t now, struct err *err)
@@ -623,8 +625,7 @@ static int choose_old_copy(struct arena *a, const struct snap *snap, struct volu
     if (!isempty(v->unfinished) && (!is_coming || node_is_up(own)))
         return err_set(err, -EINVAL, "the volume is being changed or moved: try again later");
     if (!chosen->report || chosen->report->arriving)
-        return err_set(err, -EINVAL,
-                       "the node's copy is from an unfinished move, and may be incomplete");
+        return err_set(err, -EINVAL, UNFINISHED_COPY);
     if (node_is_up(own) && !volume_is_missing_on(v, own) && !is_kept)
         return err_set(err, -EINVAL,
                        "this is an old copy of a volume that is on node %s, which is up",
@@ -665,6 +666,9 @@ int volume_recovery_choose(struct arena *a, const struct snap *snap, const struc
     if (old && (!streq(old->ns, wanted->ns) ||
                 (is_settled && !volume_has_copy_on(old, &n->id) && !gives_up_old_copy)))
         return 0;
+    if (report && report->arriving && old && isempty(old->unfinished) &&
+        volume_has_copy_on(old, &n->id))
+        return err_set(err, -EINVAL, UNFINISHED_COPY); /* The record knows that it was given up. */
     if (report && report->arriving && !names_id && !is_settled)
         return err_set(
             err, -EINVAL,

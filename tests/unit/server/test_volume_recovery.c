@@ -942,6 +942,23 @@ static void a_deletion_leaves_the_copy_to_which_a_volume_may_still_return(void *
     assert_null(strstr(node.calls, "Delete"));
 }
 
+static void the_copy_of_an_aborted_transfer_cannot_be_chosen_after_a_restore(void **state)
+{
+    struct srv *x = *state;
+    begin_move(x);
+    holds(x, 2, (struct held){LATER, .arriving = true});
+    set_down(x, 1);
+    struct volume v = *stored_volume(x);
+    v.node_id = v.from_node;
+    v.unfinished = NULL;
+    store(x, VOLUME_OP_SET, v);
+    restore(x);
+    holds(x, 2, (struct held){LATER, .arriving = true});
+    run(x);
+    assert_int_equal(register_on(x, 2, "default", true), 400);
+    assert_on(x, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -987,6 +1004,7 @@ int main(void)
         TEST(a_chosen_copy_brings_its_own_snapshots),
         TEST(a_return_deletes_the_snapshots_that_the_volume_has_lost),
         TEST(a_deletion_leaves_the_copy_to_which_a_volume_may_still_return),
+        TEST(the_copy_of_an_aborted_transfer_cannot_be_chosen_after_a_restore),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
