@@ -139,6 +139,17 @@ static bool has_waiting_service(const struct snap *v, const struct move *m)
     return false;
 }
 
+/* Such an instance is down because of the move, so it waits even for a node that is lost. */
+static bool has_stopped_member(const struct snap *v, const struct move *m)
+{
+    OBJS_FOR (const struct move_instance, i, m->instances) {
+        const struct allocation *x = state_get_alloc(v, &i->alloc_id);
+        if (x && alloc_has_left(x) && awaits_successor(v, x))
+            return true;
+    }
+    return false;
+}
+
 static bool awaits_eligibility(const struct snap *v, const struct move *m)
 {
     const struct node *source = m->step == MOVE_DONE ? NULL : state_get_node(v, &m->source_id);
@@ -166,7 +177,7 @@ bool state_move_claims_volumes(const struct snap *v, const struct move *m)
     if (!m->claims_volumes) /* A restart on the source is no attempt to move them. */
         return m->volumes.n && move_is_under_way(m) && !move_has_returned(m);
     const struct uuid *holder = m->step == MOVE_DONE ? &m->target_id : &m->source_id;
-    return move_is_under_way(m) || awaits_eligibility(v, m) ||
+    return move_is_under_way(m) || awaits_eligibility(v, m) || has_stopped_member(v, m) ||
            (node_is_up(state_get_node(v, holder)) && has_waiting_service(v, m));
 }
 

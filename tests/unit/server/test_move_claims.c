@@ -778,6 +778,21 @@ static void a_service_that_a_restore_has_cut_short_keeps_its_volume(void **state
     assert_string_equal(nodes_of("web"), "1");
 }
 
+static void a_service_that_a_move_has_stopped_waits_for_its_lost_source_after_a_cancel(void **state)
+{
+    add_service_with_namesake();
+    faults.transfers_hang = true;
+    DRAIN(1, 0);
+    set_node_down(1);
+    run_for(60);
+    set_drain(1, NULL);
+    run_for(2 * 60);
+    assert_string_equal(nodes_of("web"), "");
+    set_node_status(1, NODE_READY);
+    run_for(2 * 60);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -822,6 +837,7 @@ int main(void)
         MOVE_TEST(a_restored_service_leaves_the_namesake_that_has_come_to_its_node),
         MOVE_TEST(a_restored_service_waits_for_its_volume_while_that_has_a_conflict),
         MOVE_TEST(a_service_that_a_restore_has_cut_short_keeps_its_volume),
+        MOVE_TEST(a_service_that_a_move_has_stopped_waits_for_its_lost_source_after_a_cancel),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
