@@ -224,6 +224,15 @@ bool uuids_has(struct uuids l, const struct uuid *u)
     return false;
 }
 
+void uuids_remove(struct uuids *l, const struct uuid *u)
+{
+    size_t others = 0;
+    for (size_t i = 0; i < l->n; i++)
+        if (!uuid_eq(&l->items[i], u))
+            l->items[others++] = l->items[i];
+    l->n = others;
+}
+
 int uuids_add(struct arena *a, struct uuids *l, const struct uuid *u)
 {
     struct uuid *p = grow(a, l->items, l->n, sizeof(*p));

@@ -241,6 +241,8 @@ int omap_push(struct arena *a, struct omap *m, const char *key, void *value);
 int map_sort(struct arena *a, void *map);
 int uuids_add(struct arena *a, struct uuids *l, const struct uuid *u);
 bool uuids_has(struct uuids l, const struct uuid *u);
+/* Removes the ID in place, so the list must not share its items. */
+void uuids_remove(struct uuids *l, const struct uuid *u);
 /* Keeps the first of equal IDs. Returns 0 or -ENOMEM. */
 int uuids_drop_repeats(struct uuids *l);
 int objs_add(struct arena *a, struct objs *l, void *obj);

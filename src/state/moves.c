@@ -232,22 +232,6 @@ bool state_awaits_volumes(const struct snap *v, const struct allocation *x)
     return r && r->has_volumes && uuid_eq(&r->previous_id, &x->id);
 }
 
-bool state_move_keeps_name(const struct snap *v, const struct allocation *x,
-                           const struct task_group *g)
-{
-    struct state_iter it;
-    if (g && !g->count)
-        return false;
-    if (!g || alloc_name_index(x->name) < g->count)
-        return state_awaits_volumes(v, x);
-    state_iter_all(&it, v, TABLE_MOVES);
-    for (const struct move *m; (m = state_next(&it));)
-        if ((!move_has_ended(m) || m->keeps_home || m->claims_volumes) &&
-            move_has_instance(m, x->job_create_index, x->name))
-            return true;
-    return false;
-}
-
 bool state_reservation_allows_stop(const struct snap *v, const struct reservation *r)
 {
     const struct move *m = r && r->has_volumes ? state_get_move(v, &r->owner_id) : NULL;

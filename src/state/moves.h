@@ -66,10 +66,6 @@ const struct reservation *state_reservation_of(const struct snap *v, const struc
                                                const struct allocation *x);
 /* Returns whether a move of volumes has reserved the room for the allocation's successor. */
 bool state_awaits_volumes(const struct snap *v, const struct allocation *x);
-/* Returns whether the successor of the allocation must get its name, by which a move finds it. The
- * scheduler might otherwise fill a lower index of the group, which may be NULL. */
-bool state_move_keeps_name(const struct snap *v, const struct allocation *x,
-                           const struct task_group *g);
 /* Returns whether the old allocation may stop before its successor is placed. That ends when the
  * move turns back, so that its next pass knows all stops. `r` may be NULL. */
 bool state_reservation_allows_stop(const struct snap *v, const struct reservation *r);

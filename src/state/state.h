@@ -66,7 +66,8 @@ enum state_index {
     ALLOCS_BY_JOB,
     ALLOCS_BY_EVAL,
     ALLOCS_BY_DEPLOYMENT,
-    ALLOCS_IN_TURNS, /* of these, by job, those that have or want one */
+    ALLOCS_IN_TURNS,          /* of these, by job, those that have or want one */
+    ALLOCS_WITH_HOST_VOLUMES, /* It has those of services, by key_of_volume_user(). */
     EVALS_BY_JOB = 1,
     DEPLOYMENTS_BY_JOB = 1,
     DEPLOYMENTS_ACTIVE, /* of these, by job, those that are not over */
@@ -77,6 +78,7 @@ enum state_index {
     ONE_TIME_TOKENS_BY_SECRET = 1,
     ROLES_BY_NAME = 1,
     VOLUMES_BY_NODE = 1,
+    VOLUMES_WITH_FORMER_USERS, /* It has them by key_of_volume_name(). */
     CLAIMS_BY_JOB = 1,
     CLAIMS_BY_VOLUME,
     NODES_WITH_CSI_PLUGINS = NODES_BY_CLASS + 1, /* The rest are for state/csi.h. */

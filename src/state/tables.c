@@ -9,6 +9,7 @@
 #include "model/table.h"
 #include "model/instance.h"
 #include "model/move.h"
+#include "model/volume.h"
 
 #define S struct node_usage
 static const struct field node_usage_fields[] = {
@@ -253,6 +254,46 @@ static size_t alloc_in_turns(const struct obj *o, char *out)
     return DATA(o, allocation)->turn ? alloc_by_job(o, out) : STORE_NO_KEY;
 }
 
+static size_t volume_user_key(char *out, const char *ns, const char *job_id, const char *instance)
+{
+    const size_t n = key_text(out, key_text(out, 0, ns), job_id);
+    return key_be64(out, n, (uint64_t)alloc_name_index(nonull(instance)));
+}
+
+struct key key_of_volume_user(const char *ns, const char *job_id, const char *instance)
+{
+    struct key k;
+    k.n = volume_user_key(k.b, ns, job_id, instance);
+    return k;
+}
+
+static size_t alloc_with_host_volumes(const struct obj *o, char *out)
+{
+    const struct allocation *x = DATA(o, allocation);
+    return x->job && x->job->type == JOB_SERVICE &&
+                   group_has_host_volume(job_find_group(x->job, x->task_group))
+               ? volume_user_key(out, x->ns, x->job_id, x->name)
+               : STORE_NO_KEY;
+}
+
+static size_t volume_name_key(char *out, const char *name)
+{
+    return key_be64(out, 0, hash_bytes(name, strlen(name), 0));
+}
+
+struct key key_of_volume_name(const char *name)
+{
+    struct key k;
+    k.n = volume_name_key(k.b, name);
+    return k;
+}
+
+static size_t volume_with_former_users(const struct obj *o, char *out)
+{
+    const struct volume *v = DATA(o, volume);
+    return v->former_users.n ? volume_name_key(out, nonull(v->name)) : STORE_NO_KEY;
+}
+
 static size_t deployment_active(const struct obj *o, char *out)
 {
     return deployment_terminal(DATA(o, deployment)) ? STORE_NO_KEY : deployment_by_job(o, out);
@@ -294,11 +335,10 @@ static const struct store_index job_indexes[] = {
     {"everywhere", job_everywhere}, {"token", job_by_token}, {"csi", job_with_csi_plugins}};
 static const struct store_index summary_indexes[] = {{"queue", summary_by_queue}};
 static const struct store_index dependency_indexes[] = {{"waiting", dependency_by_waiting}};
-static const struct store_index alloc_indexes[] = {{"node", alloc_by_node},
-                                                   {"job", alloc_by_job},
-                                                   {"eval", alloc_by_eval},
-                                                   {"deployment", alloc_by_deployment},
-                                                   {"turns", alloc_in_turns}};
+static const struct store_index alloc_indexes[] = {
+    {"node", alloc_by_node},   {"job", alloc_by_job},
+    {"eval", alloc_by_eval},   {"deployment", alloc_by_deployment},
+    {"turns", alloc_in_turns}, {"volumes", alloc_with_host_volumes}};
 static const struct store_index instance_indexes[] = {{"node", instance_by_node}};
 static const struct store_index move_indexes[] = {
     {"source", move_by_source}, {"return", move_by_return}, {"volumes", move_with_volumes}};
@@ -311,7 +351,8 @@ static const struct store_index service_indexes[] = {
 static const struct store_index token_indexes[] = {{"secret", token_by_secret}};
 static const struct store_index one_time_indexes[] = {{"secret", one_time_token_by_secret}};
 static const struct store_index role_indexes[] = {{"name", role_by_name}};
-static const struct store_index volume_indexes[] = {{"node", volume_by_node}};
+static const struct store_index volume_indexes[] = {{"node", volume_by_node},
+                                                    {"former_users", volume_with_former_users}};
 static const struct store_index claim_indexes[] = {{"job", claim_by_job},
                                                    {"volume", claim_by_volume}};
 static const struct store_index csi_claim_indexes[] = {{"volume", csi_claim_by_volume},

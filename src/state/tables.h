@@ -68,6 +68,9 @@ static inline void *table_data(const struct snap *v, enum state_table t, const s
 struct key key_of_instances(uint64_t job_create_index, const char *job_id);
 struct key key_of_instance(const struct instance *i);
 struct key key_of_reservation(const struct reservation *r);
+/* The first has the job and the instance's index, and the second a hash of the name. */
+struct key key_of_volume_user(const char *ns, const char *job_id, const char *instance);
+struct key key_of_volume_name(const char *name);
 struct key key_of_token(const char *ns, const char *parent_id, const char *token);
 /* Iterates over the objects whose key in the index begins with `k`. */
 void iter_key(struct state_iter *it, const struct snap *v, enum state_table t,

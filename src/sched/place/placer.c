@@ -201,13 +201,16 @@ static bool takes_over_socket(const struct call *c, const struct place_request *
            group_has_static_socket(q->group);
 }
 
-/* A sticky disk or a socket stays where it is if that node will do. */
+/* An instance stays with its volume, its sticky disk or its socket if that node will do. */
 static uint32_t preferred(const struct call *c, const struct place_request *q)
 {
     if (q->node)
         return ledger_slot(c->p->l, &q->node->id);
     if (c->reserved && !c->reserved->is_way_back && !c->in->is_query)
         return ledger_slot(c->p->l, &c->reserved->node_id);
+    const uint32_t volume = run_slot_of_own_volume(&c->run);
+    if (volume != SLOT_NONE && !q->canary && !c->in->is_query && !run_is_penalized(&c->run, volume))
+        return volume;
     if (node_of_disk(q))
         return ledger_slot(c->p->l, node_of_disk(q));
     return q->previous && takes_over_socket(c, q) ? ledger_slot(c->p->l, &q->previous->node_id)
@@ -223,9 +226,9 @@ static void find_exceptions(struct call *c, const struct place_request *q)
     const uint32_t slot = prev ? ledger_slot(c->p->l, &prev->node_id) : SLOT_NONE;
     static const struct capacity none;
     struct capacity stopping = slot == SLOT_NONE ? none : c->p->l->stopping[slot];
-    x->preferred = preferred(c, q);
     if (prev)
         add_penalties(&c->run, prev);
+    x->preferred = preferred(c, q);
     /* A disk's data matter more than an excess that lasts only until others have stopped. */
     if (slot != SLOT_NONE && yields_room(c, q, &stopping)) {
         const struct capacity u = alloc_usage(prev->resources);

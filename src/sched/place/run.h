@@ -194,6 +194,7 @@ double run_row_score(const struct run *r, enum countable_id row, uint32_t slot);
 
 /* cores.c and volumes_run.c */
 struct volume_conflict run_volume_conflict(const struct run *r, uint32_t slot);
+uint32_t run_slot_of_own_volume(const struct run *r); /* It may be SLOT_NONE. */
 int32_t ledger_core_mhz(const struct ledger *l, uint32_t slot);
 int32_t ledger_free_cores(const struct ledger *l, uint32_t slot);
 void run_numa_supply(const struct run *r, const struct offer *o, struct numa_supply *ret);

@@ -31,6 +31,7 @@ struct volume_demand {
     const struct job *job;
     const char *instance;          /* It is NULL if the demand stands for the whole group. */
     const struct uuid *claimed;    /* The allocation has a claim on this volume. It may be NULL. */
+    const struct volume *own;      /* Without a sticky claim, it is tied to this one, or NULL. */
     const struct volume *arriving; /* This volume counts as being on every node. It may be NULL. */
 };
 struct volume_demand volume_demand_of(const struct snap *snap, const struct job *j,

@@ -2,7 +2,7 @@
 /* Checks the volumes of a placement when its plan is applied. Applying cannot fail, so a lack of
  * memory ends the process. */
 #include "sched/place/volumes.h"
-#include "state/state.h"
+#include "state/moves.h"
 
 const char *volume_source_or_abort(struct arena *a, const struct volume_request *q,
                                    const char *alloc_name)
@@ -73,7 +73,8 @@ bool volumes_admit(const struct admission *check)
         if (!streq(q->type, "host"))
             continue;
         const char *name = volume_source_or_abort(check->arena, q, a->name);
-        const struct volume_demand d = volume_demand_of(check->snap, check->job, a->name, q, name);
+        struct volume_demand d = volume_demand_of(check->snap, check->job, a->name, q, name);
+        d.claimed = d.own && check->format < MOVE_FORMAT ? NULL : d.claimed;
         fit = !volumes_refusal(check->snap, check->node, check->job->ns, &d);
         if (!q->read_only)
             add_write(&w, name, q);

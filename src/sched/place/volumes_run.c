@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "sched/place/run.h"
-#include "state/move_claims.h"
+#include "state/volume_ties.h"
 
 /* --- the placer --- */
 
@@ -44,7 +44,7 @@ static int volumes_begin(struct run *r)
     }
     r->node_steps += all->n;
     d->awaits_request = r->in->arriving.n || r->l->holds.n || volumes_by_allocation(r->group) ||
-                        state_volumes_may_be_moving(r->l->snap, r->in->job);
+                        state_job_may_have_ties(r->l->snap, r->in->job);
     r->f->ignores_volumes = r->in->arriving.n;
     return d->awaits_request ? USES_REQUEST | USES_CHECK : USES_SCAN;
 }
@@ -75,6 +75,15 @@ struct volume_conflict run_volume_conflict(const struct run *r, uint32_t slot)
         c = volumes_conflict(r->l, r->l->nodes[slot], r->in->job->ns, &d->items[i],
                              d->ignores_writers ? NULL : &d->replaced);
     return c;
+}
+
+uint32_t run_slot_of_own_volume(const struct run *r)
+{
+    const struct volume_demands *d = r->demands[COUNTABLE_VOLUMES];
+    for (size_t i = 0; d && i < d->n; i++)
+        if (d->items[i].own)
+            return ledger_slot(r->l, &d->items[i].own->node_id);
+    return SLOT_NONE;
 }
 
 static bool volumes_has_enough(const struct run *r, uint32_t slot,
@@ -131,8 +140,10 @@ static const char *text_of(struct run *r, const struct volume_conflict *c)
                : text;
 }
 
-/* Without a claim, an allocation waits for a volume if no usable node has one of that name. */
-static const struct volume *awaited_volume(const struct run *r, const struct volume_demand *demand)
+/* Without a claim, an allocation waits for a volume if no usable node has one of that name. For a
+ * volume in a node's configuration, the result is NULL and `*configured` is that node. */
+static const struct volume *awaited_volume(const struct run *r, const struct volume_demand *demand,
+                                           const struct node **configured)
 {
     const struct volume *found = NULL;
     if (demand->claimed)
@@ -141,10 +152,12 @@ static const struct volume *awaited_volume(const struct run *r, const struct vol
         const struct node *n = r->l->nodes[i];
         const struct host_volume *h = n ? omap_get(&n->host_volumes, demand->name) : NULL;
         const struct volume *v = h ? state_get_volume(r->l->snap, &h->id) : NULL;
-        if (v && (!streq(v->ns, r->in->job->ns) || !uuid_eq(&v->node_id, &n->id)))
+        if (!h || (v && (!streq(v->ns, r->in->job->ns) || !uuid_eq(&v->node_id, &n->id))))
             continue;
-        if (h && r->l->ready[i])
-            return NULL;
+        if (r->l->ready[i])
+            return *configured = NULL, NULL;
+        if (!*configured && uuid_is_zero(&h->id) && node_in_pool(n, r->in->job->node_pool))
+            *configured = n;
         found = found ?: v;
     }
     return found;
@@ -155,46 +168,33 @@ static const char *unusable_state(const struct node *n)
     return !n ? "gone" : node_is_away(n) ? "down" : n->drain ? "being drained" : "not eligible";
 }
 
-/* Explains that the allocation's volume is on a node that cannot be used now. The data may still be
- * written there, so the volume is not replaced until an operator declares the node gone. */
-static int explain_wait(struct run *r, struct alloc_metric *m, const struct volume_demand *demand)
+/* The data may still be written on a node that is away, so the volume is not replaced until an
+ * operator declares the node gone. */
+static const char *advice_for(struct run *r, const struct volume *v, const struct node *n)
 {
-    const struct volume *v = awaited_volume(r, demand);
-    const uint32_t slot = v ? ledger_slot(r->l, &v->node_id) : SLOT_NONE;
-    const struct node *n = slot == SLOT_NONE ? NULL : r->l->nodes[slot];
-    if (!v || (n && node_is_ready(n)))
-        return 0;
-    bool away = !n || node_is_away(n);
-    const char *advice =
-        away && v->copies.n ? "`nomad job why` names the nodes that have an old copy"
-        : away
-            ? arena_printf(r->a, "If it never comes back: nomad volume delete -type host -force %s",
-                           UUID_Z(&v->id))
-        : n->drain ? "The volume goes to another node, if one can have it"
-                   : "nomad node eligibility -enable makes it so";
-    const char *text =
-        arena_printf(r->a, "waits for host volume \"%s\" (%.8s) on node %s, which is %s. %s",
-                     demand->name, UUID_Z(&v->id), n ? nonull(n->name) : UUID_Z(&v->node_id),
-                     unusable_state(n), nonull(advice));
-    return text ? imap_add(r->a, &m->volumes_missing, text, 1) : -ENOMEM;
+    if (n && !node_is_away(n))
+        return n->drain ? "The volume goes to another node, if one can have it"
+                        : "nomad node eligibility -enable makes it so";
+    if (v->copies.n)
+        return "`nomad job why` names the nodes that have an old copy";
+    return arena_printf(r->a, "If it never comes back: nomad volume delete -type host -force %s",
+                        UUID_Z(&v->id));
 }
 
-/* Names a node that has the volume in its configuration, if no usable node has one of that name. */
-static int explain_configured(struct run *r, struct alloc_metric *m, const char *name)
+/* Explains that the allocation's volume is on a node that cannot be used now. */
+static int explain_wait(struct run *r, struct alloc_metric *m, const struct volume_demand *demand)
 {
-    const struct node *found = NULL;
-    for (uint32_t i = 0; i < r->l->n; i++) {
-        const struct node *n = r->l->nodes[i];
-        const struct host_volume *h = n ? omap_get(&n->host_volumes, name) : NULL;
-        if (h && r->l->ready[i])
-            return 0;
-        if (h && !found && uuid_is_zero(&h->id) && node_in_pool(n, r->in->job->node_pool))
-            found = n;
-    }
-    if (!found)
+    const struct node *n = NULL;
+    const struct volume *v = awaited_volume(r, demand, &n);
+    n = v ? ledger_get_node(r->l, &v->node_id) : n;
+    if (n ? v && node_is_ready(n) : !v)
         return 0;
-    const char *text = arena_printf(r->a, "waits for host volume \"%s\" on node %s, which is %s",
-                                    name, nonull(found->name), unusable_state(found));
+    const char *text =
+        v ? arena_printf(r->a, "waits for host volume \"%s\" (%.8s) on node %s, which is %s. %s",
+                         demand->name, UUID_Z(&v->id), n ? nonull(n->name) : UUID_Z(&v->node_id),
+                         unusable_state(n), nonull(advice_for(r, v, n)))
+          : arena_printf(r->a, "waits for host volume \"%s\" on node %s, which is %s", demand->name,
+                         nonull(n->name), unusable_state(n));
     return text ? imap_add(r->a, &m->volumes_missing, text, 1) : -ENOMEM;
 }
 
@@ -213,7 +213,7 @@ static int volumes_explain(struct run *r, struct alloc_metric *m)
     e = e ? e : report_reasons(r, m, &all);
     for (size_t i = 0; e == 0 && i < d->n; i++)
         if (!d->items[i].arriving)
-            e = explain_wait(r, m, &d->items[i]) ?: explain_configured(r, m, d->items[i].name);
+            e = explain_wait(r, m, &d->items[i]);
     return e;
 }
 

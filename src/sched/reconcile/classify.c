@@ -3,7 +3,7 @@
  * that belong in none. */
 #include "model/migration.h"
 #include "sched/reconcile/reconcile_impl.h"
-#include "state/moves.h"
+#include "state/volume_ties.h"
 
 /* The state of the maps in struct classifier. */
 enum name_check {

@@ -2,7 +2,7 @@
 /* The lists that reconcile builds: allocations, stops, placements and later evaluations. */
 #include "model/migration.h"
 #include "sched/reconcile/reconcile_impl.h"
-#include "state/moves.h"
+#include "state/volume_ties.h"
 
 size_t group_index(struct reconciler *r, const char *name, size_t hint)
 {

@@ -6,8 +6,7 @@
 #include "model/migration.h"
 #include "sched/place/volumes.h"
 #include "server/apply/fsm_volumes.h"
-#include "state/move_claims.h"
-#include "state/moves.h"
+#include "state/volume_ties.h"
 
 /* --- users of a volume --- */
 
@@ -207,8 +206,9 @@ static struct uuids ids_except(struct fsm_apply *f, struct uuids all, const stru
 {
     struct uuids others = {0};
     for (size_t i = 0; i < all.n; i++)
-        if (!uuid_eq(&all.items[i], id) && uuids_add(f->arena, &others, &all.items[i]) < 0)
+        if (uuids_add(f->arena, &others, &all.items[i]) < 0)
             abort();
+    uuids_remove(&others, id);
     return others;
 }
 
@@ -267,6 +267,16 @@ void fsm_judge_old_copies(struct fsm_apply *f, const struct move *m)
     }
 }
 
+/* Whatever takes a volume from its node, the instances that have last used it there stay tied to it
+ * (state/volume_ties.h). Servers that cannot read MOVE_FORMAT would drop the list. */
+static void update_former_users(struct fsm_apply *f, const struct volume *old, struct volume *v)
+{
+    v->former_users = old ? old->former_users : (struct uuids){0};
+    if (old && !uuid_eq(&old->node_id, &v->node_id) && f->cmd->version >= MOVE_FORMAT &&
+        state_list_former_users(f->snap, old, f->arena, &v->former_users) < 0)
+        abort();
+}
+
 /* An allocation may have been placed since the controller found the volume unused. */
 static bool is_in_use(struct fsm_apply *f, const struct volume *v)
 {
@@ -293,6 +303,7 @@ static void store_volume(struct fsm_apply *f, const struct volume *old, struct v
     if (f->result->code || !name_is_free(f, n, v) || !check_quota(f, old, v))
         return;
     update_copies(f, old, v);
+    update_former_users(f, old, v);
     v->create_time = old ? old->create_time : f->cmd->now;
     v->modify_time = f->cmd->now;
     v->node_pool = n->node_pool;
@@ -339,16 +350,6 @@ static void displace_users(struct fsm_apply *f, const struct volume *old)
     }
 }
 
-/* The volume has left its recorded node in a move of which the state knows nothing. */
-static void note_erased_move(struct fsm_apply *f, const struct volume *old, struct volume *v)
-{
-    void *volumes[] = {&(struct move_volume){v->id, v->name}};
-    const struct move erased = {.ns = v->ns, .volumes = {volumes, 1}, .source_id = old->node_id};
-    if (f->cmd->version >= MOVE_FORMAT &&
-        state_note_former_users(f->snap, &erased, f->arena, v) < 0)
-        abort();
-}
-
 /* The leader has compared the record with the nodes' reports (server/volumes/volume_recovery.h).
  * The time of the record stays unless the volume's place changes, because reports are compared with
  * it. */
@@ -370,10 +371,9 @@ static void store_found(struct fsm_apply *f, const struct volume *old, struct vo
     v->unchanged_on = (struct uuid){0};
     v->state = old ? old->state : VOLUME_PENDING;
     v->state = derive_state(n, v);
-    if (changes_node) {
-        note_erased_move(f, old, v);
+    update_former_users(f, old, v);
+    if (changes_node)
         displace_users(f, old);
-    }
     state_upsert_volume(f->st, v);
     fsm_put_evals(f);
 }

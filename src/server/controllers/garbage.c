@@ -5,7 +5,7 @@
 #include "model/lists.h"
 #include "server/apply/references.h"
 #include "server/controllers/garbage_instances.h"
-#include "state/move_claims.h"
+#include "state/volume_ties.h"
 
 struct ended {
     const char *ns;

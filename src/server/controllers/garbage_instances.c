@@ -4,7 +4,7 @@
 #include "model/migration.h"
 #include "model/work.h"
 #include "sched/rules/distinct.h"
-#include "state/moves.h"
+#include "state/volume_ties.h"
 
 /* Until then, an update may fall back to an earlier version or keep a group that it has removed. */
 static bool is_updating(const struct job *j)

@@ -174,15 +174,13 @@ static const char *class_of_node(const struct snap *snap, const struct uuid *id)
     return n ? nonull(n->computed_class) : NULL;
 }
 
-/* A volume may be used that could not be before, or nobody has a claim on it any more. */
+/* A volume may be used that could not be before, or an instance is free to take another. */
 static const char *class_of_volume(const struct store_change *c, const struct snap *snap)
 {
-    if (c->table == TABLE_VOLUMES) {
-        const struct volume *now = state_data(c->now);
-        return now && streq(now->state, VOLUME_READY) ? class_of_node(snap, &now->node_id) : NULL;
-    }
-    const struct volume_claim *old = state_data(c->old);
-    return old && !c->now ? "" : NULL;
+    if (!c->now)
+        return "";
+    const struct volume *now = c->table == TABLE_VOLUMES ? state_data(c->now) : NULL;
+    return now && streq(now->state, VOLUME_READY) ? class_of_node(snap, &now->node_id) : NULL;
 }
 
 /* What was lost with its node has ended there after all, and writes to no volume any more. */

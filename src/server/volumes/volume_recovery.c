@@ -168,19 +168,10 @@ static int add_copy(struct arena *a, struct volume *v, const struct uuid *node)
     return volume_has_copy_on(v, node) ? 0 : uuids_add(a, &v->copies, node);
 }
 
-static void remove_id(struct uuids *list, const struct uuid *id)
-{
-    size_t others = 0;
-    for (size_t i = 0; i < list->n; i++)
-        if (!uuid_eq(&list->items[i], id))
-            list->items[others++] = list->items[i];
-    list->n = others;
-}
-
 static void remove_copy(struct volume *v, const struct uuid *node)
 {
-    remove_id(&v->copies, node);
-    remove_id(&v->kept_on, node);
+    uuids_remove(&v->copies, node);
+    uuids_remove(&v->kept_on, node);
 }
 
 /* A whole copy is not listed for deletion while it may be the only or the newest one. A partial one

@@ -3,7 +3,7 @@
  * never lost, and the servers' records lead to them. */
 #include "model/migration.h"
 #include "rpc/messages_volume.h"
-#include "state/moves.h"
+#include "state/homes.h"
 #include "tests/sim/server/moves_hosts.h"
 
 static bool has_newest(const struct volume_data *d, size_t host)
@@ -126,31 +126,54 @@ void data_bind(struct host *h, const struct allocation *x, struct volume_data *d
     objs_add(a, &host_facts.bindings, arena_memdup(a, &b, sizeof(b)));
 }
 
-/* --- moves that a restore has erased --- */
+/* --- displaced instances --- */
 
-static void note_left_users(struct world *w, struct volume_data *d)
+/* An instance that is on trial with another volume of the same name may return to its old one. */
+static void note_left_users(struct world *w, const struct snap *snap, struct volume_data *d)
 {
-    cleanup_snap struct snap *snap = state_pin(w->v.state);
-    const struct volume *v = state_get_volume(snap, &d->definition->id);
     struct state_iter it;
-    d->left_users = (struct uuids){0};
-    if (!v || !isempty(v->unfinished) || d->copies[world_find_host(w, &v->node_id)->number].exists)
-        return;
-    state_allocs_by_node(&it, snap, &v->node_id);
+    state_allocs_by_node(&it, snap, &d->node_id);
     for (const struct allocation *x; (x = state_next(&it));)
-        if (!alloc_terminal(x) && !alloc_is_canary(x) && x->job->type == JOB_SERVICE &&
-            alloc_mounts(x, v->ns, v->name))
+        if (uuids_has(d->users, &x->id) && uuid_is_zero(&x->next_allocation) &&
+            !alloc_is_canary(x) && x->job->type == JOB_SERVICE &&
+            alloc_stop_reason(x) != STOP_NOT_NEEDED && !state_home_beside_namesake(snap, x))
             uuids_add(w->arena, &d->left_users, &x->id);
 }
 
-void data_check_restored_user(struct host *h, const struct allocation *x,
-                              const struct volume_data *d)
+/* Stopping the job, and deleting the volume, let an instance choose again. */
+static void follow_record(struct world *w, const struct snap *snap, const struct volume *v,
+                          struct volume_data *d)
+{
+    if (v && !uuid_eq(&v->node_id, &d->node_id))
+        note_left_users(w, snap, d);
+    d->node_id = v ? v->node_id : (struct uuid){};
+    for (size_t i = d->left_users.n; i-- > 0;) {
+        const struct allocation *x = state_get_alloc(snap, &d->left_users.items[i]);
+        const struct job *j = x ? state_get_job(snap, x->ns, x->job_id) : NULL;
+        if (!v || !j || j->stop)
+            d->left_users.items[i] = d->left_users.items[--d->left_users.n];
+    }
+}
+
+/* The snapshot may record the volume on a host that it has left since. */
+static void follow_restored_record(struct world *w, struct volume_data *d)
+{
+    cleanup_snap struct snap *snap = state_pin(w->v.state);
+    const struct volume *v = state_get_volume(snap, &d->definition->id);
+    d->left_users = (struct uuids){};
+    d->node_id = v ? v->node_id : (struct uuid){};
+    if (v && isempty(v->unfinished) && !d->copies[world_find_host(w, &v->node_id)->number].exists)
+        note_left_users(w, snap, d);
+}
+
+void data_check_user(struct host *h, const struct allocation *x, struct volume_data *d)
 {
     OBJS_FOR (const struct volume_data, own, host_facts.volumes)
         if (own != d && streq(own->definition->name, d->definition->name) &&
             uuids_has(own->left_users, &x->previous_allocation))
-            world_fail(h->w, "data: %s starts on volume %.8s, but had %.8s before the restore",
-                       x->name, UUID_Z(&d->definition->id), UUID_Z(&own->definition->id));
+            world_fail(h->w, "data: %s starts on volume %.8s, but %.8s has left it behind", x->name,
+                       UUID_Z(&d->definition->id), UUID_Z(&own->definition->id));
+    uuids_add(h->w->arena, &d->users, &x->id);
 }
 
 /* --- the servers' records --- */
@@ -199,8 +222,7 @@ void data_check_entry(struct world *w, const struct snap *snap, const struct com
                 d->orphaned_at = w->v.now;
         if (v && !streq(v->unfinished, VOLUME_MOVE) && !state_get_node(snap, &v->node_id))
             d->orphaned_at = w->v.now; /* After a restore, that node may have had no copy. */
-        if (!v)
-            d->left_users = (struct uuids){0};
+        follow_record(w, snap, v, d);
         d->is_ambiguous &= count_copies(d) > 1;
         d->is_deleted |= d->is_doomed && v && streq(v->unfinished, VOLUME_DELETE);
         if (v)
@@ -229,7 +251,7 @@ void data_note_restore(struct world *w, struct objs bindings)
         objs_add(w->arena, &host_facts.bindings, b);
     OBJS_FOR (struct volume_data, d, host_facts.volumes) {
         d->is_ambiguous = count_copies(d) > 1;
-        note_left_users(w, d);
+        follow_restored_record(w, d);
     }
 }
 

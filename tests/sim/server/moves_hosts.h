@@ -24,13 +24,14 @@ struct volume_data {
     struct volume *definition;
     struct volume_copy copies[HOSTS];
     int64_t newest;
-    bool is_doomed;     /* A user's request to delete the volume may have reached the log. */
-    bool is_deleted;    /* A user has given up the data, so no rule protects them. */
-    bool is_ambiguous;  /* It had several copies at the last restore, and still has. */
-    bool was_chosen;    /* The operator has chosen one of its copies. */
-    nsec_t orphaned_at; /* The servers last lacked the node of one of its copies at this time. */
-    struct uuids
-        left_users; /* The last restore has these allocations on a host that it had left. */
+    bool is_doomed;      /* A user's request to delete the volume may have reached the log. */
+    bool is_deleted;     /* A user has given up the data, so no rule protects them. */
+    bool is_ambiguous;   /* It had several copies at the last restore, and still has. */
+    bool was_chosen;     /* The operator has chosen one of its copies. */
+    nsec_t orphaned_at;  /* The servers last lacked the node of one of its copies at this time. */
+    struct uuid node_id; /* The servers last recorded it on this node. */
+    struct uuids users;  /* These allocations have started on it. */
+    struct uuids left_users; /* It has left these behind, and their successors must follow it. */
 };
 
 /* An allocation that a host has started. The host forgets it when the servers do. */
@@ -85,9 +86,8 @@ void data_write(struct host *h, const struct task_run *run, struct volume_data *
 void data_check_discard(struct host *h, struct volume_data *d);
 /* Checks that an instance gets the same sticky volume as before, and remembers that. */
 void data_bind(struct host *h, const struct allocation *x, struct volume_data *d);
-/* Checks that the successor of a restored allocation has followed its volume to these data. */
-void data_check_restored_user(struct host *h, const struct allocation *x,
-                              const struct volume_data *d);
+/* Checks that a displaced instance has followed its volume to these data, and notes the user. */
+void data_check_user(struct host *h, const struct allocation *x, struct volume_data *d);
 /* Returns the data that the instance's sticky volume must have, or NULL if it may take any. */
 const struct volume_data *data_find_bound(const struct job *j, const char *instance,
                                           const char *volume);

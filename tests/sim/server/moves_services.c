@@ -8,7 +8,7 @@
 #include "sched/rules/resources.h"
 #include "state/homes.h"
 #include "state/instances.h"
-#include "state/move_claims.h"
+#include "state/volume_ties.h"
 #include "tests/sim/server/moves.h"
 #include "tests/sim/server/moves_hosts.h"
 
@@ -184,7 +184,7 @@ void moves_check_failed_starts(const struct host *h, const struct snap *snap)
         world_fail(h->w, "moves: %s has failed on its new node, and does not return", x->name);
 }
 
-/* An instance that has not run since its move has failed waits for the volumes of that move. */
+/* An instance that has not run since its volume has left waits for that volume. */
 static bool is_claimed_elsewhere(const struct snap *snap, const struct host *h, const struct job *j,
                                  const char *instance)
 {
@@ -192,8 +192,8 @@ static bool is_claimed_elsewhere(const struct snap *snap, const struct host *h, 
     const struct omap *requests = &job_find_group(j, "g")->volumes;
     for (size_t i = 0; i < requests->n; i++) {
         const char *name = volume_source(a, requests->items[i].value, instance);
-        const struct uuid *id = state_volume_claimed_by_move(snap, j, instance, name);
-        if (id && !uuid_eq(&state_get_volume(snap, id)->node_id, &h->id))
+        const struct volume_tie tie = state_volume_tie(snap, j, instance, name);
+        if (tie.is_binding && !uuid_eq(&tie.volume->node_id, &h->id))
             return true;
     }
     return false;

@@ -90,7 +90,7 @@ static void start_task(struct host *h, const struct allocation *x, struct task_r
                           UUID_Z(&x->id), UUID_Z(&d->definition->id));
         if (((const struct volume_request *)requests->items[i].value)->sticky)
             data_bind(h, x, d);
-        data_check_restored_user(h, x, d);
+        data_check_user(h, x, d);
     }
     write_to_volumes(h, run);
 }

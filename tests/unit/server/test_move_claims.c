@@ -793,6 +793,77 @@ static void a_service_that_a_move_has_stopped_waits_for_its_lost_source_after_a_
     assert_string_equal(nodes_of("web"), "1");
 }
 
+/* Node 3 is fuller, so the placer would choose it. */
+static void a_service_prefers_the_volume_that_it_has_last_used(void **state)
+{
+    enum { UPDATED, ALLOC_STOPPED, JOB_STOPPED, JOB_PURGED, ENDINGS };
+    for (int i = 0; i < 2 * ENDINGS; i++, move_cluster_reset(state)) {
+        add_service_with_namesake();
+        start("magnet", ON_NODE(3), "", 600);
+        if (i >= ENDINGS)
+            DRAIN(1, 0);
+        run_for(10 * 60);
+        if (i % ENDINGS == ALLOC_STOPPED)
+            stop_alloc(&newest_alloc("web")->id);
+        else if (i % ENDINGS != UPDATED)
+            stop_job("web", i % ENDINGS == JOB_PURGED);
+        run_for(10);
+        start("web", "", DB, 20);
+        assert_string_equal(nodes_of("web"), i >= ENDINGS ? "2" : "1");
+    }
+}
+
+static void a_service_leaves_its_volume_if_that_node_does_not_suit_it(void **state)
+{
+    enum { IS_EXCLUDED, IS_DOWN, IS_INELIGIBLE, REASONS };
+    for (int i = 0; i < REASONS; i++, move_cluster_reset(state)) {
+        add_service_with_namesake();
+        DRAIN(1, 0);
+        if (i == IS_DOWN)
+            set_node_down(2);
+        else if (i == IS_INELIGIBLE)
+            set_eligibility(2, NODE_INELIGIBLE);
+        start("web", i == IS_EXCLUDED ? NOT_ON_NODE(2) : "", DB, 20);
+        run_for(60);
+        assert_string_equal(nodes_of("web"), "3");
+    }
+}
+
+static void forget_volume(const struct uuid *id)
+{
+    struct command *c = fx_command(cluster.f, CMD_VOLUME);
+    c->volume.op = VOLUME_OP_FORGET;
+    c->volume.object = &(struct volume){*id};
+    apply(c);
+}
+
+/* The volume has returned to node 1, which is lost. The records of moves expire meanwhile. */
+static void a_displaced_service_waits_until_a_user_gives_up_its_volume(void **state)
+{
+    for (int deletes_volume = 0; deletes_volume < 2; deletes_volume++, move_cluster_reset(state)) {
+        add_service_with_namesake();
+        faults.transfers_hang = true;
+        DRAIN(1, 0);
+        const struct uuid own = move_of("web")->id;
+        set_node_down(1);
+        run_for(60);
+        set_drain(1, NULL);
+        run_for(20 * 60);
+        assert_int_equal(snap_count(fx_snap(cluster.f), TABLE_MOVES), 0);
+        collect_garbage();
+        start("web", "", DB, 20);
+        assert_string_equal(nodes_of("web"), "");
+        if (deletes_volume) {
+            forget_volume(&own);
+            run_for(10);
+        } else {
+            stop_job("web", false);
+            start("web", "", DB, 20);
+        }
+        assert_string_equal(nodes_of("web"), "3");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -838,6 +909,9 @@ int main(void)
         MOVE_TEST(a_restored_service_waits_for_its_volume_while_that_has_a_conflict),
         MOVE_TEST(a_service_that_a_restore_has_cut_short_keeps_its_volume),
         MOVE_TEST(a_service_that_a_move_has_stopped_waits_for_its_lost_source_after_a_cancel),
+        MOVE_TEST(a_service_prefers_the_volume_that_it_has_last_used),
+        MOVE_TEST(a_service_leaves_its_volume_if_that_node_does_not_suit_it),
+        MOVE_TEST(a_displaced_service_waits_until_a_user_gives_up_its_volume),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

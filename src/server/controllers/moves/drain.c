@@ -8,7 +8,6 @@
 #include "sched/rules/csi_claims.h"
 #include "server/controllers/moves/features.h"
 #include "server/controllers/moves/limits.h"
-#include "state/instances.h"
 
 /* --- allocations --- */
 

@@ -160,7 +160,7 @@ static void start_transfers(struct move_pass *p, const struct active_move *am)
             continue;
         struct command *c = pass_propose(p, CMD_VOLUME);
         struct volume *v = pass_copy(p, old);
-        if (!c || !v || !pass_check(p, state_note_former_users(p->snap, &am->m, p->a, v)))
+        if (!c || !v)
             return;
         v->from_node = old->node_id;
         v->node_id = am->m.target_id;

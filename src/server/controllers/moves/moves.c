@@ -36,7 +36,6 @@ static void load_other_moves(struct move_pass *p)
     for (const struct move *m; (m = state_next(&it));) {
         if (map_get(&p->by_id, uuid_key(&m->id)))
             continue;
-        p->out->busy |= state_claim_awaits_placement(p->snap, m);
         const nsec_t until = (m->step_time / NSEC_MIN + 1) * NSEC_MIN + KEEP_TIME;
         if (!move_has_ended(m) || m->keeps_home ||
             m->claims_volumes != state_move_claims_volumes(p->snap, m))

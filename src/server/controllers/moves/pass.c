@@ -114,7 +114,7 @@ struct active_move *pass_want(struct move_pass *p, const struct move *wanted)
         stored && stored->cause == wanted->cause && uuid_eq(&stored->source_id, &wanted->source_id);
     struct move m = *wanted;
     m.step_time = p->now;
-    m.claims_volumes = m.volumes.n && stored && stored->claims_volumes; /* It outlasts a record. */
+    m.claims_volumes = stored && stored->claims_volumes && stored->step != MOVE_DONE;
     if (is_same && stored->step == MOVE_PLANNED && wanted->step == MOVE_PLANNED) {
         m = *stored;
         m.instances = wanted->instances;
@@ -125,7 +125,7 @@ struct active_move *pass_want(struct move_pass *p, const struct move *wanted)
     } else if (is_same) {
         move_copy_failures(&m, stored);
     }
-    m.claims_volumes = m.claims_volumes || state_move_claims_volumes(p->snap, &m);
+    m.claims_volumes = state_move_claims_volumes(p->snap, &m);
     struct active_move *am = pass_add(p, pass_prepare(p, &m));
     if (am)
         am->is_wanted = true;

@@ -8,7 +8,7 @@
 #include "sched/rules/availability.h"
 #include "server/controllers/moves/moves.h"
 #include "state/instances.h"
-#include "state/move_claims.h"
+#include "state/volume_ties.h"
 
 /* One instance of a move, with what the snapshot says about it. */
 struct member {

@@ -7,7 +7,6 @@
 #include "server/apply/fsm_volumes.h"
 #include "server/controllers/moves/features.h"
 #include "server/controllers/moves/limits.h"
-#include "state/instances.h"
 
 struct use {
     struct volume_outlook outlook;

@@ -9,7 +9,6 @@
 #include "server/apply/fsm_volumes.h"
 #include "server/controllers/moves/limits.h"
 #include "server/controllers/moves/targets.h"
-#include "state/instances.h"
 
 /* A node to which a transfer has failed is not tried for this long. */
 #define AVOID_TIME NSEC_HOUR
