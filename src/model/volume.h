@@ -153,6 +153,12 @@ bool node_has_volume(const struct node *n, const struct volume *v);
  */
 bool node_has_complete_copy(const struct node *n, const struct volume *v);
 
+/* A snapshot's name is that of a directory, and a leading dot marks one that is unfinished. */
+static inline bool volume_snapshot_name_is_valid(const char *name)
+{
+    return !isempty(name) && !strchr(name, '/') && name[0] != '.';
+}
+
 /* Appends the parameters as a plugin receives them. */
 void volume_parameters_json(const struct smap *parameters, struct buf *out);
 

@@ -13,12 +13,13 @@
 #include "base/dir.h"
 #include "client/volume/tree_clone.h"
 #include "client/volume/volume_dir.h"
+#include "model/volume.h"
 
 int volume_snapshot_path(const struct backend_request *req, struct arena *a, const char **ret,
                          struct err *err)
 {
     const char *name = nonull(req->snapshot);
-    if (!*name || *name == '.' || strchr(name, '/') || strlen(name) > 200)
+    if (!volume_snapshot_name_is_valid(name) || strlen(name) > 200)
         return err_set(err, -EINVAL,
                        "\"%.250s\" is not a valid snapshot name: it needs 1 to 200 bytes, no \"/\" "
                        "and no dot at its start",
@@ -92,7 +93,7 @@ int volume_list_snapshots(const struct backend_request *req, struct arena *a, st
     if (!dir)
         return !path ? -ENOMEM : errno == ENOENT ? 0 : -errno;
     for (struct dirent *e; (errno = 0, e = dir_next(dir));) {
-        if (e->d_name[0] == '.') /* It is unfinished. */
+        if (!volume_snapshot_name_is_valid(e->d_name))
             continue;
         const char *name = arena_strdup(a, e->d_name);
         if (!name || strs_add(a, ret, name) < 0)

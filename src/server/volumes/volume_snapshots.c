@@ -13,11 +13,6 @@ struct volume_snapshot *volume_find_snapshot(const struct volume *v, const char 
     return NULL;
 }
 
-bool volume_snapshot_name_is_valid(const char *name)
-{
-    return !isempty(name) && !strchr(name, '/') && name[0] != '.';
-}
-
 void volume_drop_missing_snapshots(struct volume *v, struct strs names)
 {
     size_t kept = 0;

@@ -6,8 +6,6 @@
 
 /* Returns the volume's snapshot of that name, or NULL. */
 struct volume_snapshot *volume_find_snapshot(const struct volume *v, const char *name);
-bool volume_snapshot_name_is_valid(const char *name);
-
 /* Removes the entries that are not among the names. */
 void volume_drop_missing_snapshots(struct volume *v, struct strs names);
 /* Copies the valid names that the record does not list into `ret`. Returns 0 or -ENOMEM. */
