@@ -323,6 +323,7 @@ static inline bool rollout_has(const struct reconciler *r, const struct allocati
 {
     return r->deployment && uuid_eq(&r->deployment->id, &x->deployment_id);
 }
+bool rollout_was_deployed(const struct reconciler *r, const struct group_state *s);
 static inline bool rollout_has_failed(const struct reconciler *r)
 {
     return r->deployment && r->deployment->status == DEPLOYMENT_FAILED;

@@ -14,7 +14,7 @@ static bool reports_health(const struct node *n)
 }
 
 /* Earlier formats mark a scaled version as stable before it is deployed. */
-static bool was_deployed(const struct reconciler *r, const struct group_state *s)
+bool rollout_was_deployed(const struct reconciler *r, const struct group_state *s)
 {
     return s->ran || (r->in->job->stable && r->in->format >= OLD_VERSION_FORMAT);
 }
@@ -25,7 +25,7 @@ static bool system_deploys(const struct reconciler *r, const struct group_state 
 {
     const struct reconcile_input *in = r->in;
     const struct deployment *last = in->deployment;
-    if (in->job->type != JOB_SYSTEM || was_deployed(r, s) ||
+    if (in->job->type != JOB_SYSTEM || rollout_was_deployed(r, s) ||
         (last && deployment_terminal(last) && deployment_is_of(last, in->job)))
         return false;
     OBJS_FOR (const struct node, n, in->nodes)
@@ -336,7 +336,7 @@ void rollout_end(struct reconciler *r, struct group_state *s, size_t n_outdated,
         r->rest = REST_UPDATES;
     else if (r->rest == REST_NOTHING && (u->place || s->out->queued))
         r->rest = REST_PLACEMENTS;
-    const bool is_update = !was_deployed(r, s) || n_outdated || u->in_place;
+    const bool is_update = !rollout_was_deployed(r, s) || n_outdated || u->in_place;
     if (s->rollout.on && !r->deployment && total > 0 && is_update)
         add_deployment_group(r, s->group, total, s->rollout.canaries);
 }

@@ -66,7 +66,7 @@ static void find_working_version(struct reconciler *r, struct group_state *s,
                                  const struct task_group *g)
 {
     struct group_versions *v = &s->versions;
-    const bool is_updating = r->deployment || !s->ran;
+    const bool is_updating = r->deployment || !rollout_was_deployed(r, s);
     const struct job *milestone = is_updating ? versions_milestone(r) : r->in->job;
     enum evidence best = EVIDENCE_NONE;
     if (is_updating && milestone && !milestone->stop && versions_is_usable(r, milestone, g)) {

@@ -942,6 +942,32 @@ static void a_transfer_that_began_without_records_of_moves_is_finished(void **st
     assert_false(is_draining(1));
 }
 
+/* The update has reached only node 1, which is purged. It does not fit on node 2. */
+static void a_collection_does_not_take_the_fallback_of_a_system_job_away(void **state)
+{
+    struct node *small = mover_node(2);
+    small->resources->memory->mb = 100;
+    add_node(small);
+    add_mover_node(3);
+    start("agent", SYSTEM, "", 10);
+    set_node_down(2);
+    set_eligibility(3, NODE_INELIGIBLE);
+    start("agent", SYSTEM, "", 500);
+    run_for(60);
+    assert_true(state_get_job(fx_snap(cluster.f), "default", "agent")->stable);
+    struct command *c = fx_command(cluster.f, CMD_NODE_PURGE);
+    c->node_purge.id = fx_id('n', 1);
+    apply_with_eval(c, "agent");
+    run_for(60);
+    collect_garbage();
+    pause_scheduler(true);
+    set_node_down(3);
+    add_node(small);
+    pause_scheduler(false);
+    run_for(60);
+    assert_non_null(strchr(nodes_of("agent"), '2'));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1006,6 +1032,7 @@ int main(void)
         MOVE_TEST(a_handover_that_is_not_tried_again_says_why),
         MOVE_TEST(a_move_whose_replacement_has_failed_is_not_done),
         MOVE_TEST(a_transfer_that_began_without_records_of_moves_is_finished),
+        MOVE_TEST(a_collection_does_not_take_the_fallback_of_a_system_job_away),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
