@@ -162,10 +162,11 @@ static inline bool node_is_up(const struct node *n)
 {
     return n && !node_is_away(n);
 }
-/* A node that has registered is up at once, but takes no allocation until it is ready. */
+/* A node that has registered is up at once, but takes no allocation until it is ready. One that
+ * has fallen silent is out of service before it is marked as down. */
 static inline bool node_is_in_service(const struct node *n)
 {
-    return n && n->status == NODE_READY;
+    return n && n->status == NODE_READY && !n->is_overdue;
 }
 /* What ran there counts no more. NULL: it is gone. */
 static inline bool node_is_lost(const struct node *n)

@@ -854,6 +854,28 @@ static void a_service_that_a_restore_has_stopped_starts_again_on_its_draining_no
     assert_string_equal(nodes_of("db"), "1");
 }
 
+/* The old node was the leader, and stays ready for five minutes after it has fallen silent. */
+static void the_way_back_outlasts_a_home_that_does_not_respond(void **state)
+{
+    for (int is_cut_short = 0; is_cut_short < 2; is_cut_short++, move_cluster_reset(state)) {
+        add_volume("db", 1);
+        hold_replacement(MOUNT("db") NO_RESCHEDULE "\n");
+        if (!is_cut_short)
+            set_overdue(1);
+        faults.transfers_hang = true;
+        fail_replacement();
+        set_overdue(1);
+        run_for(30);
+        if (is_cut_short) /* The return has let it start on node 2 again. */
+            fail_replacement();
+        run_for(3 * 60);
+        faults.transfers_hang = false;
+        set_node_status(1, NODE_READY);
+        run_for(2 * 60);
+        assert_string_equal(nodes_of("web"), "1");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -908,6 +930,7 @@ int main(void)
         MOVE_TEST(an_instance_that_was_scaled_away_and_has_started_again_is_not_on_trial),
         MOVE_TEST(volumes_go_to_a_node_that_responds),
         MOVE_TEST(a_service_that_a_restore_has_stopped_starts_again_on_its_draining_node),
+        MOVE_TEST(the_way_back_outlasts_a_home_that_does_not_respond),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
