@@ -125,6 +125,20 @@ static const char *ways_out_text(struct cli *c, const struct drain_strategy *d)
                         drain_keeps_services(d) ? "-allow-downtime or " : "");
 }
 
+/* Returns whether the move keeps an instance that has not found other volumes of the same names. */
+static bool holds_up_instance(const struct objs *moves, const struct move *m)
+{
+    OBJS_FOR (const struct move_instance, i, m->instances) {
+        bool goes_alone = false;
+        OBJS_FOR (const struct move, own, *moves)
+            goes_alone |= uuid_eq(&own->id, &i->alloc_id) && own->leaves_volumes &&
+                          !move_has_ended(own) && !move_is_stuck(own);
+        if (!i->is_idle && !goes_alone)
+            return true;
+    }
+    return false;
+}
+
 static void add_stuck_moves(struct cli *c, const struct objs *allocs, const struct objs *moves,
                             const struct drain_strategy *d, struct strs *out)
 {
@@ -133,13 +147,14 @@ static void add_stuck_moves(struct cli *c, const struct objs *allocs, const stru
     OBJS_FOR (const struct move, m, *moves) {
         if (!move_is_stuck(m))
             continue;
-        OBJS_FOR (const struct move_instance, i, m->instances)
-            is_any_stuck |= !i->is_idle; /* An unused volume stays, and holds nothing up. */
         OBJS_FOR (const struct move_volume, v, m->volumes)
             add_once(c, out,
                      arena_printf(c->arena, "Volume \"%s\" (%.8s) cannot move yet: %s",
                                   one_line(c->arena, nonull(v->name)), UUID_Z(&v->id),
                                   one_line(c->arena, nonull(m->reason))));
+        if (!holds_up_instance(moves, m))
+            continue;
+        is_any_stuck = true;
         if (m->wait == MOVE_WAIT_ROOM)
             add_placement_failure(c, m, out);
         if (m->wait == MOVE_WAIT_ROOM && has_time && drain_keeps_services(d))

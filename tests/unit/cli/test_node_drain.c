@@ -1112,6 +1112,20 @@ static void a_job_that_only_names_a_stuck_volume_is_not_said_to_wait(void **stat
     assert_null(strstr(r.out, "-force"));
 }
 
+static void a_service_that_leaves_its_stuck_volume_is_not_said_to_be_kept(void **state)
+{
+    static const struct canned answers[] = {
+        {"GET", "/v1/nodes", 200, "[" NODE "]"},
+        {"GET", "/v1/node/" ID, 200, DRAINING},
+        {"GET", "/v1/node/" ID "/allocations", 200, ONE("running", SERVICE)},
+        LISTS(MOVE("planned", LACKS_MEMORY WITH_DB
+                   "},{\"ID\":\"" RUNS "\",\"LeavesVolumes\":true,\"Step\":\"reserved\"" TO_N2)),
+        {NULL},
+    };
+    struct ran r = run_against(answers, "node status -short " ID, 0, "cannot move yet");
+    assert_null(strstr(r.out, "is kept on this node"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1168,6 +1182,7 @@ int main(void)
         cmocka_unit_test(a_volume_is_said_to_move_only_while_its_move_copies),
         cmocka_unit_test(a_drain_that_allows_downtime_does_not_say_that_a_service_is_kept),
         cmocka_unit_test(a_job_that_only_names_a_stuck_volume_is_not_said_to_wait),
+        cmocka_unit_test(a_service_that_leaves_its_stuck_volume_is_not_said_to_be_kept),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
