@@ -232,6 +232,9 @@ size_t moves_check_dry_run(struct world *w, const struct host *h, bool compares_
     /* A system job stops without a reservation, so it loses its share of an exceeded quota. */
     if (state_quota_of(before, "default"))
         return n;
+    /* A volume that its services leave gets its target later, when free disk space has changed. */
+    OBJS_FOR (const struct drain_plan_entry, e, plan.allocs)
+        compares_targets &= !strstr(nonull(e->reason), "another volume of the same name");
     OBJS_FOR (const struct drain_plan_entry, e, plan.volumes)
         compare(w, after, h, e, &state_get_volume(after, &e->id)->node_id, compares_targets);
     return n + plan.volumes.n;
