@@ -304,7 +304,12 @@ void diagnose_drain(struct diagnoser *d, const struct node *n, struct diagnosis 
     add_residents(d, n, out);
     add_moves(d, n, PHASE_ARRIVED, out);
     if (!out->causes.n)
-        list_append(d, &out->causes, cause_new(d, CAUSE_DRAINING, "the drain is about to finish"));
+        list_append(
+            d, &out->causes,
+            cause_new(d, CAUSE_DRAINING, "%s",
+                      state_node_may_hold_other_volumes(d->in.snap, n, true)
+                          ? "the drain waits until the node's volumes are located after a restore"
+                          : "the drain is about to finish"));
     diagnosis_conclude(d, out);
     if (!out->causes.n)
         return;

@@ -5,6 +5,7 @@
 #include "diagnosis/obstacle.h"
 #include "diagnosis/volume.h"
 #include "model/instance.h"
+#include "sched/place/volumes.h"
 
 static const char *nodes_phrase(struct diagnoser *d, int64_t count, int64_t total)
 {
@@ -180,6 +181,34 @@ static const struct node *find_node_of_volume(const struct fit *fit, const char 
     return NULL;
 }
 
+/* Returns the volume that the instance waits for although others have the same name, or NULL. */
+static const struct volume *find_only_choice(const struct fit *fit, const char *name)
+{
+    struct diagnoser *d = fit->d;
+    const struct volume_request *q = volume_find_request(fit->f->group, fit->alloc_name, name);
+    const struct uuid *id =
+        q ? volume_demand_of(d->in.snap, fit->f->job, fit->alloc_name, q, name).claimed : NULL;
+    struct state_iter it;
+    state_iter_all(&it, d->in.snap, TABLE_VOLUMES);
+    for (const struct volume *v; id && budget_step(&d->budget, 2) && (v = state_next(&it));)
+        if (streq(v->name, name) && streq(v->ns, fit->f->job->ns) && !uuid_eq(&v->id, id))
+            return state_get_volume(d->in.snap, id);
+    return NULL;
+}
+
+static struct cause *only_choice_cause(const struct fit *fit, const struct volume *v)
+{
+    struct diagnoser *d = fit->d;
+    const struct node *n = state_get_node(d->in.snap, &v->node_id);
+    struct cause *c = cause_new(
+        d, CAUSE_VOLUME,
+        "the instance uses only its own host volume \"%s\", on %s, and no other of that name",
+        v->name, n ? phrase_node(d, n) : "a node that was removed");
+    c->advice = "Let it run there. To give up those data instead, see \"Volumes of the same name\" "
+                "in docs/volumes.md.";
+    return c;
+}
+
 static struct cause *missing_volume_cause(const struct fit *fit, const struct obstacle *o,
                                           const char *nodes)
 {
@@ -187,6 +216,9 @@ static struct cause *missing_volume_cause(const struct fit *fit, const struct ob
     const struct volume *v = find_unlisted_volume(fit, o->name);
     const struct node *n = v ? state_get_node(d->in.snap, &v->node_id) : NULL;
     if (!v || (n && node_is_away(n) && isempty(v->unfinished))) {
+        const struct volume *own = find_only_choice(fit, o->name);
+        if (own)
+            return only_choice_cause(fit, own);
         struct cause *c =
             cause_new(d, CAUSE_VOLUME, "host volume \"%s\" is missing on %s", o->name, nodes);
         const struct node *other = find_node_of_volume(fit, o->name);

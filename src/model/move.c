@@ -153,12 +153,18 @@ int move_add_instance(struct arena *a, struct move *m, struct move_instance *i)
 
 bool move_may_free_volumes(const struct move *old, const struct move *now)
 {
+    if (now && now->volumes.n && move_may_lose_users(now) && !(old && move_may_lose_users(old)))
+        return true;
     if (!old || !old->volumes.n)
         return false;
     if (old->step != MOVE_PLANNED)
         return move_is_under_way(old) || old->claims_volumes;
-    const bool keeps_users = now && !move_has_ended(now) && !move_may_lose_users(now);
-    return !move_may_lose_users(old) && !keeps_users;
+    return !move_may_lose_users(old) && (!now || move_has_ended(now));
+}
+
+bool drain_may_free_volumes(const struct node *old, const struct node *now)
+{
+    return old && old->drain && old->host_volumes.n && (!node_is_up(now) || !now->drain);
 }
 
 const char *move_trigger(const struct move *m)

@@ -221,6 +221,8 @@ struct move move_resumed(const struct move *ended, nsec_t now);
 /* Returns whether that change of a move may let a waiting instance use its volumes, or others of
  * the same names. Either move may be NULL. */
 bool move_may_free_volumes(const struct move *old, const struct move *now);
+/* Does the same for a change of a node. */
+bool drain_may_free_volumes(const struct node *old, const struct node *now);
 /* Returns the trigger of the evaluations that the move creates. */
 const char *move_trigger(const struct move *m);
 /* Returns how long a move waits for the verdict on a replacement. */

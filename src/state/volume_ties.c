@@ -148,10 +148,8 @@ bool state_move_claims_volumes(const struct snap *v, const struct move *m)
 {
     if (move_is_under_way(m)) /* A restart on the source is no attempt to move them. */
         return m->volumes.n && (m->claims_volumes || !move_has_returned(m));
-    const struct move *stored = m->claims_volumes ? state_get_move(v, &m->id) : NULL;
-    if (m->step == MOVE_DONE) /* Only the next pass can plan their move from a draining target. */
-        return stored && stored->step != MOVE_DONE;
-    const struct node *source = m->volumes.n ? state_get_node(v, &m->source_id) : NULL;
+    const struct node *source =
+        m->volumes.n && m->step != MOVE_DONE ? state_get_node(v, &m->source_id) : NULL;
     return source && source->eligibility != NODE_ELIGIBLE &&
            (m->claims_volumes || (m->step == MOVE_PLANNED && is_awaited(v, m)));
 }
@@ -195,12 +193,12 @@ static void moves_with_volumes(struct state_iter *it, const struct snap *v, cons
 
 /* Nobody knows how long a busy volume or a lost node takes, so only `sticky` waits for those. An
  * allocation that has found another volume while this one was stuck keeps that choice. */
-static bool is_about_to_take(const struct snap *v, const struct move *m, const struct allocation *x,
-                             const struct volume *own)
+static bool can_leave_together(const struct snap *v, const struct allocation *x,
+                               const struct volume *own)
 {
     const struct move *alone = state_get_move(v, &x->id);
-    return m->step == MOVE_PLANNED && !move_may_lose_users(m) && !volume_is_busy(own) &&
-           node_is_up(state_get_node(v, &m->source_id)) && !(alone && alone->leaves_volumes);
+    return !volume_is_busy(own) && node_is_up(state_get_node(v, &own->node_id)) &&
+           !(alone && alone->leaves_volumes);
 }
 
 static bool is_held_by_move(const struct snap *v, const struct allocation *x,
@@ -208,11 +206,24 @@ static bool is_held_by_move(const struct snap *v, const struct allocation *x,
 {
     struct state_iter it;
     moves_with_volumes(&it, v, own->ns);
-    for (const struct move *m; (m = state_next(&it));)
-        if (move_has_volume(m, &own->id) &&
-            (move_is_under_way(m) || m->claims_volumes || is_about_to_take(v, m, x, own)))
+    for (const struct move *m; (m = state_next(&it));) {
+        if (!move_has_volume(m, &own->id))
+            continue;
+        const bool is_expected = m->step == MOVE_PLANNED && !move_may_lose_users(m);
+        if (move_is_under_way(m) || m->claims_volumes ||
+            (is_expected && can_leave_together(v, x, own)))
             return true;
+    }
     return false;
+}
+
+/* A drain holds a volume from its first entry on. Only the record of a move can say otherwise. */
+static bool awaits_plan_of_drain(const struct snap *v, const struct allocation *x,
+                                 const struct volume *own)
+{
+    const struct node *n = state_get_node(v, &own->node_id);
+    return n && n->drain && !state_move_of_volume(v, own) &&
+           !volume_why_fixed(&n->attributes, own) && can_leave_together(v, x, own);
 }
 
 /* --- ties --- */
@@ -230,10 +241,22 @@ struct volume_tie state_volume_tie(const struct snap *v, const struct job *j, co
     const struct allocation *x =
         j->type == JOB_SERVICE ? find_last_user(v, j->ns, j->id, instance, j) : NULL;
     const struct volume *own = find_own_volume(v, x, name);
-    if (!own || is_in_doubt(own))
-        return (struct volume_tie){own, own != NULL};
-    return (struct volume_tie){own, (is_held_by_move(v, x, own) || is_displaced(v, x, own)) &&
-                                        !is_trying_namesake(v, x)};
+    if (!own || is_in_doubt(own) || is_trying_namesake(v, x))
+        return (struct volume_tie){own, own && is_in_doubt(own)};
+    const bool is_bound = is_held_by_move(v, x, own) || is_displaced(v, x, own);
+    const bool is_provisional = !is_bound && awaits_plan_of_drain(v, x, own);
+    return (struct volume_tie){own, is_bound || is_provisional, is_provisional};
+}
+
+bool state_job_is_tied_to(const struct snap *v, const struct job *j, const struct volume *volume)
+{
+    const struct key k = key_of_id(j->ns, j->id);
+    struct state_iter it;
+    iter_key(&it, v, TABLE_ALLOCS, ALLOCS_WITH_HOST_VOLUMES, &k);
+    for (const struct allocation *x; (x = state_next(&it));)
+        if (find_own_volume(v, x, volume->name) == volume && is_last_user(v, x))
+            return true;
+    return false;
 }
 
 bool state_job_may_have_ties(const struct snap *v, const struct job *j)
@@ -267,7 +290,8 @@ static bool has_own_volume(const struct snap *v, const struct allocation *x,
 static bool may_bind_placement(const struct snap *v, const struct allocation *x,
                                const struct volume *own)
 {
-    return is_in_doubt(own) || is_held_by_move(v, x, own) || awaits_own_volume(v, x, own);
+    return is_in_doubt(own) || is_held_by_move(v, x, own) || awaits_plan_of_drain(v, x, own) ||
+           awaits_own_volume(v, x, own);
 }
 
 bool state_moves_keep_alloc(const struct snap *v, const struct allocation *x)
@@ -288,5 +312,5 @@ bool state_move_keeps_name(const struct snap *v, const struct allocation *x,
         if ((!move_has_ended(m) || m->keeps_home) &&
             move_has_instance(m, x->job_create_index, x->name))
             return true;
-    return has_own_volume(v, x, is_displaced);
+    return alloc_has_left(x) && has_own_volume(v, x, is_displaced);
 }

@@ -3,7 +3,7 @@
  * It is nevertheless *tied* to its *own volume*, the dynamic one that it has last mounted. The
  * placer tries that first, and accepts no other while the tie is *binding*, which has two reasons:
  *
- * - The volume is *withheld*: a move claims it, or a restore has put its place in doubt.
+ * - The volume is *withheld*: a drain is to move it, or a restore has put its place in doubt.
  * - The instance is *displaced*: the volume has left it behind, or a restore has stopped it.
  *
  * These functions read that from a snapshot. */
@@ -13,9 +13,12 @@
 struct volume_tie {
     const struct volume *volume; /* It is NULL if the instance has no own volume of that name. */
     bool is_binding;
+    /* It binds only until a drain has planned the volume's move, and so not that planning. */
+    bool is_provisional;
 };
 struct volume_tie state_volume_tie(const struct snap *v, const struct job *j, const char *instance,
                                    const char *name);
+bool state_job_is_tied_to(const struct snap *v, const struct job *j, const struct volume *volume);
 /* Returns whether the job's instances can differ in the volumes that they prefer or may use. */
 bool state_job_may_have_ties(const struct snap *v, const struct job *j);
 

@@ -4,7 +4,6 @@
 #include <errno.h>
 
 #include "sched/place/ledger_impl.h"
-#include "state/volume_ties.h"
 
 /* An allocation that writes to a volume, which is identified by node and name. */
 struct volume_writer {
@@ -153,7 +152,7 @@ struct volume_demand volume_demand_of(const struct snap *snap, const struct job 
         q->sticky && !job_runs_everywhere(j) ? state_volume_claim_of(snap, &x, name) : NULL;
     const struct volume_tie t = c ? (struct volume_tie){} : state_volume_tie(snap, j, x.name, name);
     const struct uuid *id = c ? &c->volume_id : t.is_binding ? &t.volume->id : NULL;
-    return (struct volume_demand){q, name, j, alloc_name, id, t.volume};
+    return (struct volume_demand){q, name, j, alloc_name, id, t};
 }
 
 static const struct volume_writer *other_writer(const struct ledger_volumes *l,

@@ -3,9 +3,9 @@
  * are read from a snapshot, and the ledger (ledger.h) tracks the allocations that write to each. */
 #pragma once
 #include "base/hash.h"
-#include "model/alloc.h"
 #include "model/volume.h"
 #include "sched/place/countable.h"
+#include "state/volume_ties.h"
 
 /* Returns whether the allocation still counts as using its volumes. A lost allocation does, because
  * it may keep running until its client reports that it has ended. */
@@ -31,7 +31,7 @@ struct volume_demand {
     const struct job *job;
     const char *instance;          /* It is NULL if the demand stands for the whole group. */
     const struct uuid *claimed;    /* The allocation has a claim on this volume. It may be NULL. */
-    const struct volume *own;      /* Without a sticky claim, it is tied to this one, or NULL. */
+    struct volume_tie tie;         /* It is zero if the allocation has a sticky claim. */
     const struct volume *arriving; /* This volume counts as being on every node. It may be NULL. */
 };
 struct volume_demand volume_demand_of(const struct snap *snap, const struct job *j,

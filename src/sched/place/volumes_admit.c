@@ -2,7 +2,6 @@
 /* Checks the volumes of a placement when its plan is applied. Applying cannot fail, so a lack of
  * memory ends the process. */
 #include "sched/place/volumes.h"
-#include "state/moves.h"
 
 const char *volume_source_or_abort(struct arena *a, const struct volume_request *q,
                                    const char *alloc_name)
@@ -74,7 +73,7 @@ bool volumes_admit(const struct admission *check)
             continue;
         const char *name = volume_source_or_abort(check->arena, q, a->name);
         struct volume_demand d = volume_demand_of(check->snap, check->job, a->name, q, name);
-        d.claimed = d.own && check->format < MOVE_FORMAT ? NULL : d.claimed;
+        d.claimed = d.tie.volume && check->format < MOVE_FORMAT ? NULL : d.claimed;
         fit = !volumes_refusal(check->snap, check->node, check->job->ns, &d);
         if (!q->read_only)
             add_write(&w, name, q);

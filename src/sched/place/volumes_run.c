@@ -4,7 +4,6 @@
 #include <errno.h>
 
 #include "sched/place/run.h"
-#include "state/volume_ties.h"
 
 /* --- the placer --- */
 
@@ -60,6 +59,7 @@ static int volumes_prepare(struct run *r, const struct place_request *q)
         if (!(v->name = volume_source(r->f->arena, v->q, q->name)))
             return -ENOMEM;
         *v = volume_demand_of(r->l->snap, r->in->job, q->name, v->q, v->name);
+        v->claimed = r->in->is_query && v->tie.is_provisional ? NULL : v->claimed;
         OBJS_FOR (const struct volume, each, r->in->arriving)
             v->arriving = streq(each->name, v->name) ? each : v->arriving;
         (void)budget_step(&r->x->budget, r->in->arriving.n);
@@ -81,8 +81,8 @@ uint32_t run_slot_of_own_volume(const struct run *r)
 {
     const struct volume_demands *d = r->demands[COUNTABLE_VOLUMES];
     for (size_t i = 0; d && i < d->n; i++)
-        if (d->items[i].own)
-            return ledger_slot(r->l, &d->items[i].own->node_id);
+        if (d->items[i].tie.volume)
+            return ledger_slot(r->l, &d->items[i].tie.volume->node_id);
     return SLOT_NONE;
 }
 

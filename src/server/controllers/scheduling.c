@@ -243,7 +243,7 @@ static const char *class_of_room(const struct store_change *c, const struct snap
     if (c->table == TABLE_NODES) {
         const struct node *old = state_data(c->old), *now = state_data(c->now);
         if (!now || !node_is_ready(now))
-            return NULL;
+            return drain_may_free_volumes(old, now) ? "" : NULL;
         if (old && node_is_ready(old) && streq(old->computed_class, now->computed_class) &&
             !fsm_node_differs_within_class(old, now) && nodes_have_same_volumes(old, now))
             return NULL;

@@ -128,7 +128,6 @@ void data_bind(struct host *h, const struct allocation *x, struct volume_data *d
 
 /* --- displaced instances --- */
 
-/* An instance that is on trial with another volume of the same name may return to its old one. */
 static void note_left_users(struct world *w, const struct snap *snap, struct volume_data *d)
 {
     struct state_iter it;
@@ -136,22 +135,48 @@ static void note_left_users(struct world *w, const struct snap *snap, struct vol
     for (const struct allocation *x; (x = state_next(&it));)
         if (uuids_has(d->users, &x->id) && uuid_is_zero(&x->next_allocation) &&
             !alloc_is_canary(x) && x->job->type == JOB_SERVICE &&
-            alloc_stop_reason(x) != STOP_NOT_NEEDED && !state_home_beside_namesake(snap, x))
+            alloc_stop_reason(x) != STOP_NOT_NEEDED)
             uuids_add(w->arena, &d->left_users, &x->id);
 }
 
-/* Stopping the job, and deleting the volume, let an instance choose again. */
+/* A stop of the job lets an instance choose again, and so does a scale-down that gives it another
+ * name. One that is on trial with another volume of the same name may return to its old one. */
+static bool is_released(const struct snap *snap, const struct allocation *x)
+{
+    const struct job *j = x ? state_get_job(snap, x->ns, x->job_id) : NULL;
+    return !j || j->stop || state_home_beside_namesake(snap, x) ||
+           (alloc_name_index(x->name) >= job_find_group(j, "g")->count && !alloc_has_left(x));
+}
+
 static void follow_record(struct world *w, const struct snap *snap, const struct volume *v,
                           struct volume_data *d)
 {
     if (v && !uuid_eq(&v->node_id, &d->node_id))
         note_left_users(w, snap, d);
     d->node_id = v ? v->node_id : (struct uuid){};
-    for (size_t i = d->left_users.n; i-- > 0;) {
-        const struct allocation *x = state_get_alloc(snap, &d->left_users.items[i]);
-        const struct job *j = x ? state_get_job(snap, x->ns, x->job_id) : NULL;
-        if (!v || !j || j->stop)
+    for (size_t i = d->left_users.n; i-- > 0;)
+        if (!v || is_released(snap, state_get_alloc(snap, &d->left_users.items[i])))
             d->left_users.items[i] = d->left_users.items[--d->left_users.n];
+}
+
+/* An instance leaves the volume of a draining node only once a move's record says that it may. */
+static void check_unplanned_leave(struct world *w, const struct snap *snap, const struct volume *v,
+                                  const struct volume_data *d)
+{
+    const struct node *n = state_get_node(snap, &v->node_id);
+    struct state_iter it;
+    if (!node_is_up(n) || !n->drain || volume_is_busy(v) || state_move_of_volume(snap, v))
+        return;
+    state_allocs_by_node(&it, snap, &n->id);
+    for (const struct allocation *x; (x = state_next(&it));) {
+        const struct allocation *next = state_get_alloc(snap, &x->next_allocation);
+        const struct move *own = state_get_move(snap, &x->id);
+        if (next && next->create_index == snap_index(snap) && uuids_has(d->users, &x->id) &&
+            x->job->type == JOB_SERVICE && !alloc_is_canary(x) && streq(next->name, x->name) &&
+            !uuid_eq(&next->node_id, &n->id) && volume_use_of(next, v->name) &&
+            !(own && own->leaves_volumes) && !state_home_beside_namesake(snap, x))
+            world_fail(w, "data: %s leaves volume %.8s before the drain has planned its move",
+                       x->name, UUID_Z(&v->id));
     }
 }
 
@@ -225,8 +250,10 @@ void data_check_entry(struct world *w, const struct snap *snap, const struct com
         follow_record(w, snap, v, d);
         d->is_ambiguous &= count_copies(d) > 1;
         d->is_deleted |= d->is_doomed && v && streq(v->unfinished, VOLUME_DELETE);
-        if (v)
-            check_record(w, v, d);
+        if (!v)
+            continue;
+        check_record(w, v, d);
+        check_unplanned_leave(w, snap, v, d);
     }
 }
 

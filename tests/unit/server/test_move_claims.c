@@ -853,6 +853,7 @@ static void a_displaced_service_waits_until_a_user_gives_up_its_volume(void **st
         collect_garbage();
         start("web", "", DB, 20);
         assert_string_equal(nodes_of("web"), "");
+        assert_matches(evidence_of_job("web"), "*uses only its own host volume*");
         if (deletes_volume) {
             forget_volume(&own);
             run_for(10);
@@ -861,6 +862,73 @@ static void a_displaced_service_waits_until_a_user_gives_up_its_volume(void **st
             start("web", "", DB, 20);
         }
         assert_string_equal(nodes_of("web"), "3");
+    }
+}
+
+/* The second instance has failed on node 3. Its volume has left, and has come back to that lost
+ * node. */
+static void a_displaced_instance_that_has_failed_makes_way_in_a_scale_down(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", DB, 600);
+    const struct uuid first = newest_alloc("web")->id;
+    add_mover_node(3);
+    add_volume("db", 3);
+    start("web", "", DB "count = 2\nreschedule { delay = \"10m\" }\n", 600);
+    add_mover_node(2);
+    send_report(crash_of_healthy_task());
+    faults.transfers_hang = true;
+    DRAIN(3, 0);
+    set_node_down(3);
+    set_drain(3, NULL);
+    set_eligibility(1, NODE_INELIGIBLE);
+    stop_alloc(&first);
+    start("web", "", DB "count = 1\nreschedule { delay = \"10m\" }\n", 600);
+    set_eligibility(1, NODE_ELIGIBLE);
+    run_for(20 * 60);
+    assert_string_equal(nodes_of("web"), "1");
+}
+
+/* The scheduler acts before the controller has seen the drain. */
+static void a_drain_holds_a_volume_before_its_move_is_planned(void **state)
+{
+    enum { UPDATED, ALLOC_STOPPED, RUN_AGAIN, RUN_ELSEWHERE, CHANGES };
+    for (int i = 0; i < CHANGES; i++, move_cluster_reset(state)) {
+        add_service_with_namesake();
+        if (i >= RUN_AGAIN)
+            stop_job("web", false);
+        start("slow", BATCH "\n" ON_NODE(1), "", 10);
+        controller_pause(true);
+        begin_drain(1, &(struct drain_strategy){});
+        if (i == ALLOC_STOPPED)
+            stop_alloc(&newest_alloc("web")->id);
+        else
+            submit("web", i == RUN_ELSEWHERE ? NOT_ON_NODE(1) : "", DB, 20);
+        run_for(10);
+        controller_pause(false);
+        run_for(3 * 60);
+        assert_string_equal(nodes_of("web"), "2");
+    }
+}
+
+/* Node 2 has a volume of that name, so the one of node 1 cannot move. */
+static void a_drain_lets_go_of_a_volume_that_cannot_move(void **state)
+{
+    for (int is_registered = 0; is_registered < 2; is_registered++, move_cluster_reset(state)) {
+        struct volume *own = add_volume("db", 1);
+        own->plugin_id = is_registered ? NULL : own->plugin_id;
+        store_volume(own);
+        start("web", "", DB, 10);
+        stop_job("web", false);
+        add_mover_node(2);
+        add_volume("db", 2);
+        start("slow", BATCH "\n" ON_NODE(1), "", 10);
+        controller_pause(true);
+        begin_drain(1, &(struct drain_strategy){});
+        start("web", "", DB, 10);
+        controller_pause(false);
+        run_for(60);
+        assert_string_equal(nodes_of("web"), "2");
     }
 }
 
@@ -912,6 +980,9 @@ int main(void)
         MOVE_TEST(a_service_prefers_the_volume_that_it_has_last_used),
         MOVE_TEST(a_service_leaves_its_volume_if_that_node_does_not_suit_it),
         MOVE_TEST(a_displaced_service_waits_until_a_user_gives_up_its_volume),
+        MOVE_TEST(a_displaced_instance_that_has_failed_makes_way_in_a_scale_down),
+        MOVE_TEST(a_drain_holds_a_volume_before_its_move_is_planned),
+        MOVE_TEST(a_drain_lets_go_of_a_volume_that_cannot_move),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -114,7 +114,7 @@ struct active_move *pass_want(struct move_pass *p, const struct move *wanted)
         stored && stored->cause == wanted->cause && uuid_eq(&stored->source_id, &wanted->source_id);
     struct move m = *wanted;
     m.step_time = p->now;
-    m.claims_volumes = stored && stored->claims_volumes && stored->step != MOVE_DONE;
+    m.claims_volumes = stored && stored->claims_volumes; /* It outlasts a record. */
     if (is_same && stored->step == MOVE_PLANNED && wanted->step == MOVE_PLANNED) {
         m = *stored;
         m.instances = wanted->instances;

@@ -152,18 +152,19 @@ static void scan_allocation(struct survey *s, const struct allocation *x)
 
 /* --- jobs without an allocation on the node --- */
 
-static bool can_run_here(struct survey *s, const struct job *j, const struct task_group *g)
+static bool may_mean(struct survey *s, const struct job *j, const struct task_group *g,
+                     const struct volume *v)
 {
     struct budget *budget = pass_budget(s->p, j->ns);
     struct feasible *f = NULL;
     const bool can =
         budget && feasible_new(j, g, budget, NULL, &f) == 0 && feasible_given_volumes(f, s->n);
     feasible_free(f);
-    return can;
+    return can || state_job_is_tied_to(s->p->snap, j, v);
 }
 
-/* If the name exists on several nodes, a group that cannot run on this one means another volume. If
- * all volumes of the group have users, it only keeps them together. A missed instance can start
+/* If the name exists on several nodes, an untied group that cannot run here means another volume.
+ * If all volumes of the group have users, it only keeps them together. A missed instance can start
  * here if the volume is held up, or two drains could wait for each other. */
 static void scan_request(struct survey *s, const struct job *j, const struct task_group *g,
                          struct use *u)
@@ -175,7 +176,7 @@ static void scan_request(struct survey *s, const struct job *j, const struct tas
     const bool is_owed = u && state_move_owes_volume(p->snap, u->claimer, j, &s->n->id);
     if (!u || (u->has_user && g->volumes.n < 2 && !is_missed && !is_owed) ||
         !streq(j->ns, u->outlook.volume->ns) ||
-        (u->has_duplicate && !is_owed && (u->has_user || !can_run_here(s, j, g))))
+        (u->has_duplicate && !is_owed && (u->has_user || !may_mean(s, j, g, u->outlook.volume))))
         return;
     int64_t index = MAX(alloc_name_index(u->outlook.volume->name), (int64_t)0);
     state_claims_by_volume(&it, p->snap, &u->outlook.volume->id);
