@@ -150,9 +150,10 @@ struct volume_demand volume_demand_of(const struct snap *snap, const struct job 
     const struct allocation x = {.ns = j->ns, .job_id = j->id, .name = alloc_name};
     const struct volume_claim *c =
         q->sticky && !job_runs_everywhere(j) ? state_volume_claim_of(snap, &x, name) : NULL;
-    const struct volume_tie t = c ? (struct volume_tie){} : state_volume_tie(snap, j, x.name, name);
-    const struct uuid *id = c ? &c->volume_id : t.is_binding ? &t.volume->id : NULL;
-    return (struct volume_demand){q, name, j, alloc_name, id, t};
+    if (c)
+        return (struct volume_demand){q, name, j, alloc_name, &c->volume_id};
+    const struct volume_tie t = state_volume_tie(snap, j, alloc_name, name);
+    return (struct volume_demand){q, name, j, alloc_name, t.is_binding ? &t.volume->id : NULL, t};
 }
 
 static const struct volume_writer *other_writer(const struct ledger_volumes *l,

@@ -186,7 +186,8 @@ static int explain_wait(struct run *r, struct alloc_metric *m, const struct volu
 {
     const struct node *n = NULL;
     const struct volume *v = awaited_volume(r, demand, &n);
-    n = v ? ledger_get_node(r->l, &v->node_id) : n;
+    const uint32_t slot = v ? ledger_slot(r->l, &v->node_id) : SLOT_NONE;
+    n = slot != SLOT_NONE ? r->l->nodes[slot] : v ? NULL : n;
     if (n ? v && node_is_ready(n) : !v)
         return 0;
     const char *text =

@@ -323,7 +323,11 @@ static inline bool rollout_has(const struct reconciler *r, const struct allocati
 {
     return r->deployment && uuid_eq(&r->deployment->id, &x->deployment_id);
 }
-bool rollout_was_deployed(const struct reconciler *r, const struct group_state *s);
+/* Earlier formats mark a scaled version as stable before it is deployed. */
+static inline bool rollout_was_deployed(const struct reconciler *r, const struct group_state *s)
+{
+    return s->ran || (r->in->job->stable && r->in->format >= OLD_VERSION_FORMAT);
+}
 static inline bool rollout_has_failed(const struct reconciler *r)
 {
     return r->deployment && r->deployment->status == DEPLOYMENT_FAILED;

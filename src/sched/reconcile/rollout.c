@@ -13,12 +13,6 @@ static bool reports_health(const struct node *n)
     return !node_runs_nomad_before(n, 1, 11);
 }
 
-/* Earlier formats mark a scaled version as stable before it is deployed. */
-bool rollout_was_deployed(const struct reconciler *r, const struct group_state *s)
-{
-    return s->ran || (r->in->job->stable && r->in->format >= OLD_VERSION_FORMAT);
-}
-
 /* A system job has one deployment for each version: a node that missed it catches up without
  * canaries. */
 static bool system_deploys(const struct reconciler *r, const struct group_state *s)
