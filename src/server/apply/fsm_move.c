@@ -3,6 +3,7 @@
  * leader's controller decides all steps, so no change of a move is refused here. */
 #include "server/apply/fsm_move.h"
 
+#include "base/hash.h"
 #include "server/apply/fsm_volumes.h"
 #include "state/moves.h"
 #include "state/write.h"
@@ -45,11 +46,42 @@ bool fsm_is_reserved_for_volumes(const struct fsm_apply *f, const struct job *j,
     return r && r->has_volumes && uuid_eq(node_id, &r->node_id);
 }
 
-void fsm_use_reservation(struct fsm_apply *f, const struct job *j, const struct allocation *placed)
+/* The scheduler can replace an instance that has no reservation, if it sees the room first or makes
+ * that by preemption. Describes the reservation that the move would have made, or returns false. */
+static bool describe_reservation(const struct fsm_apply *f, const struct allocation *placed,
+                                 const struct allocation *moved, struct reservation *ret)
 {
+    const struct move *m = moved ? state_move_of_alloc(f->snap, moved) : NULL;
+    if (!m || !m->keeps_home || m->cause > MOVE_REBALANCE || alloc_terminal(moved) ||
+        moved->job->type != JOB_SERVICE || uuid_eq(&moved->node_id, &placed->node_id))
+        return false;
+    *ret = (struct reservation){
+        .owner_id = moved->id,
+        .job_create_index = placed->job_create_index,
+        .ns = placed->ns,
+        .job_id = placed->job_id,
+        .task_group = placed->task_group,
+        .name = placed->name,
+        .is_canary = alloc_is_canary(placed),
+        .job_version = placed->job_version,
+        .previous_node_id = moved->node_id,
+        .previous_resources = moved->resources,
+        .expires_at = f->cmd->now + RESERVATION_TIME,
+    };
+    uint64_t seed[2] = {hash_bytes(&placed->id, sizeof(placed->id), f->result->index),
+                        hash_bytes(&moved->id, sizeof(moved->id), f->result->index)};
+    uuid_from_seed(seed, &ret->id);
+    return true;
+}
+
+void fsm_use_reservation(struct fsm_apply *f, const struct job *j, const struct allocation *placed,
+                         const struct allocation *moved)
+{
+    struct reservation missing;
     const struct reservation *r = state_any_reservation_of(f->snap, j, placed);
-    if (!r)
+    if (!r && !describe_reservation(f, placed, moved, &missing))
         return;
+    r = r ?: &missing;
     if (!(r->is_way_back || r->previous_resources) ||
         uuid_eq(&r->previous_node_id, &placed->node_id)) {
         state_delete_reservation(f->st, r);

@@ -13,5 +13,8 @@ bool fsm_is_reserved_for_volumes(const struct fsm_apply *f, const struct job *j,
                                  const struct allocation *x, const struct uuid *node_id);
 struct capacity fsm_reserved_capacity(const struct fsm_apply *f, const struct uuid *node_id);
 
-/* Deletes the reservation of an allocation that a plan has placed, or turns it into a way back. */
-void fsm_use_reservation(struct fsm_apply *f, const struct job *j, const struct allocation *placed);
+/* Deletes the reservation of an allocation that a plan has placed, or turns it into a way back.
+ * `moved` is the allocation that the plan stops for a move, or NULL. Its place becomes the way back
+ * even without a reservation. */
+void fsm_use_reservation(struct fsm_apply *f, const struct job *j, const struct allocation *placed,
+                         const struct allocation *moved);

@@ -393,7 +393,7 @@ static bool place(struct fsm_apply *f, const struct job *j, struct map *names, s
         a->job_version = f->cmd->plan.job_version;
     if (state_upsert_alloc(f->st, a) < 0)
         return false;
-    fsm_use_reservation(f, j, a);
+    fsm_use_reservation(f, j, a, old && stop_record_reason(with) == STOP_MIGRATING ? old : NULL);
     fsm_claim_volumes(f, j, n, a);
     fsm_create_csi_claims(f, j, a);
     if (old) {

@@ -95,6 +95,29 @@ static bool is_surplus(const struct snap *snap, const struct allocation *x)
     return missing <= 0;
 }
 
+/* Such an allocation has used up the way back of an earlier move. */
+static bool has_come_home(const struct snap *snap, const struct allocation *x)
+{
+    struct state_iter it;
+    state_moves_by_source(&it, snap, &x->node_id);
+    for (const struct move *m; (m = state_next(&it));)
+        if (move_has_instance(m, x->job_create_index, x->name))
+            return true;
+    return false;
+}
+
+/* Whatever has found the new node, a service that a move stops there keeps its old place. */
+static void check_way_back(struct world *w, const struct snap *snap, const struct allocation *x)
+{
+    const struct allocation *next = state_get_alloc(snap, &x->next_allocation);
+    const struct move *m = state_move_of_alloc(snap, x);
+    if (next && next->create_index == snap_index(snap) && !uuid_eq(&next->node_id, &x->node_id) &&
+        m && m->keeps_home && m->cause == MOVE_DRAIN && !alloc_client_terminal(x) &&
+        alloc_migrate_mode(x) == MIGRATE_WITH_ROOM && !state_has_way_back(snap, next) &&
+        !has_come_home(snap, next))
+        world_fail(w, "moves: %s leaves its node without a way back", x->name);
+}
+
 /* A mark gets stricter if the allocation can start first by now, or its drain no longer allows
  * downtime. A plan that was made for the earlier mark may be applied after that. */
 static void check_stops(struct world *w, const struct snap *snap, const struct command *c)
@@ -108,6 +131,8 @@ static void check_stops(struct world *w, const struct snap *snap, const struct c
             !has_other_allocation(snap, x) && !is_surplus(snap, x) && !has_reservation(snap, x) &&
             !(weak_until && c->plan.snapshot_index < *weak_until))
             world_fail(w, "moves: %s stops without a replacement or a reservation", x->name);
+        if (x && x->modify_index == snap_index(snap) && stop_record_reason(s) == STOP_MIGRATING)
+            check_way_back(w, snap, x);
     }
 }
 

@@ -876,6 +876,32 @@ static void the_way_back_outlasts_a_home_that_does_not_respond(void **state)
     }
 }
 
+/* The scheduler finds the room before the controller does, or makes it by preemption. */
+static void an_instance_that_leaves_without_a_reservation_has_a_way_back(void **state)
+{
+    for (int preempts = 0; preempts < 2; preempts++, move_cluster_reset(state)) {
+        configure_preemption((struct preemption_config){.service = preempts});
+        set_memory_quota(preempts ? 1200 : 600);
+        start("web", "priority = 80", NO_RESCHEDULE, 600);
+        if (preempts) {
+            add_mover_node(2);
+            start("victim", ON_NODE(2), "", 600);
+        }
+        faults.pending_on_node_2 = "web";
+        DRAIN(1, 0);
+        controller_pause(true);
+        add_mover_node(2);
+        run_for(10);
+        controller_pause(false);
+        run_for(10);
+        assert_string_equal(nodes_of("web"), "2");
+        assert_int_equal(count_reservations(), 1);
+        start("rival", "priority = 80", "", 600);
+        fail_replacement();
+        assert_string_equal(nodes_of("web"), "1");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -931,6 +957,7 @@ int main(void)
         MOVE_TEST(volumes_go_to_a_node_that_responds),
         MOVE_TEST(a_service_that_a_restore_has_stopped_starts_again_on_its_draining_node),
         MOVE_TEST(the_way_back_outlasts_a_home_that_does_not_respond),
+        MOVE_TEST(an_instance_that_leaves_without_a_reservation_has_a_way_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -63,8 +63,10 @@ static struct member read_member(struct move_pass *p, const struct move *m,
                                          .node_id = m->target_id,
                                          .deployment_status =
                                              x.alloc ? x.alloc->deployment_status : NULL};
+    /* A plan can take an instance away, and leave a way back, before its move has begun. */
+    const bool holds = m->volumes.n || member_runs(&x) ? move_is_under_way(m) : !move_has_ended(m);
     const struct reservation *r =
-        x.job && move_is_under_way(m) ? state_any_reservation_of(p->snap, x.job, &on_target) : NULL;
+        x.job && holds ? state_any_reservation_of(p->snap, x.job, &on_target) : NULL;
     if (r && uuid_eq(&r->owner_id, &m->id))
         *(r->is_way_back ? &x.back : &x.room) = r;
     x.has_way_back =
