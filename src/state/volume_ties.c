@@ -81,6 +81,13 @@ static const struct volume *find_own_volume(const struct snap *v, const struct a
     return find_recorded_beside(v, x, name) ?: find_offered_beside(v, x, name);
 }
 
+static bool is_last_user_of(const struct snap *v, const struct allocation *x,
+                            const struct volume *volume)
+{
+    const struct volume *own = find_own_volume(v, x, volume->name);
+    return own && uuid_eq(&own->id, &volume->id) && is_last_user(v, x);
+}
+
 int state_list_former_users(const struct snap *v, const struct volume *leaving, struct arena *a,
                             struct uuids *ret)
 {
@@ -93,13 +100,19 @@ int state_list_former_users(const struct snap *v, const struct volume *leaving, 
             r = uuids_add(a, ret, &earlier.items[i]);
     state_allocs_by_node(&it, v, &leaving->node_id);
     for (const struct allocation *x; r == 0 && (x = state_next(&it));)
-        if (!uuids_has(earlier, &x->id) && find_own_volume(v, x, leaving->name) == leaving &&
-            is_last_user(v, x))
+        if (!uuids_has(earlier, &x->id) && is_last_user_of(v, x, leaving))
             r = uuids_add(a, ret, &x->id);
     return r;
 }
 
 /* --- instances that are displaced --- */
+
+static bool scales_away(const struct job *version, const struct allocation *x)
+{
+    const struct task_group *g = job_find_group(version, x->task_group);
+    return g && g->count <= alloc_name_index(x->name) &&
+           g->count < job_find_group(x->job, x->task_group)->count;
+}
 
 /* Returns whether a user has stopped or purged the allocation's job since, or has scaled it away.
  */
@@ -111,7 +124,7 @@ static bool was_given_up(const struct snap *v, const struct allocation *x)
         return true;
     state_job_versions(&it, v, x->ns, x->job_id);
     for (const struct job *version; (version = state_next(&it));)
-        if (version->stop && version->version > x->job_version)
+        if (version->version > x->job_version && (version->stop || scales_away(version, x)))
             return true;
     return j->stop;
 }
@@ -254,7 +267,7 @@ bool state_job_is_tied_to(const struct snap *v, const struct job *j, const struc
     struct state_iter it;
     iter_key(&it, v, TABLE_ALLOCS, ALLOCS_WITH_HOST_VOLUMES, &k);
     for (const struct allocation *x; (x = state_next(&it));)
-        if (find_own_volume(v, x, volume->name) == volume && is_last_user(v, x))
+        if (is_last_user_of(v, x, volume))
             return true;
     return false;
 }

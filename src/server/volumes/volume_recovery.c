@@ -8,6 +8,7 @@
 #include "server/apply/fsm_namespace.h"
 #include "server/apply/fsm_volumes.h"
 #include "server/apply/volume_rules.h"
+#include "state/volume_ties.h"
 
 /* Nodes register again as soon as they see the restore, and older agents with their next heartbeat.
  * The first time is for nodes that the snapshot does not know. */
@@ -296,8 +297,16 @@ static bool is_claimed(const struct snap *snap, const struct volume *v)
     return state_next(&it);
 }
 
+/* If memory is short, that is assumed. */
+static bool has_tied_instance(const struct survey *s, const struct volume *v)
+{
+    struct uuids users;
+    return state_list_former_users(s->snap, v, s->a, &users) < 0 || users.n;
+}
+
 /* A node that has not reported may have the data, and a claim would go with the record. Either
- * keeps the record. If another volume waits for its name on the node, only both together do. */
+ * keeps the record. If another volume waits for its name on the node, only both together do, and
+ * an instance's tie then counts as a claim. */
 static bool was_deleted(const struct survey *s, const struct volume *v)
 {
     if (!v->unconfirmed || !s->is_complete || holders_of(s, &v->id) || !recorded_nodes_lack(s, v))
@@ -307,7 +316,9 @@ static bool was_deleted(const struct survey *s, const struct volume *v)
     const bool has_claim = is_claimed(s->snap, v);
     if (streq(v->unfinished, VOLUME_DELETE))
         return true;
-    return omap_get(&n->host_volumes, v->name) ? !(is_open && has_claim) : !is_open && !has_claim;
+    if (omap_get(&n->host_volumes, v->name))
+        return !is_open || !(has_claim || has_tied_instance(s, v));
+    return !is_open && !has_claim;
 }
 
 static const char *describe_conflict(const struct survey *s, const struct volume *v)

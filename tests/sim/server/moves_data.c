@@ -139,13 +139,17 @@ static void note_left_users(struct world *w, const struct snap *snap, struct vol
             uuids_add(w->arena, &d->left_users, &x->id);
 }
 
-/* A stop of the job lets an instance choose again, and so does a scale-down that gives it another
- * name. One that is on trial with another volume of the same name may return to its old one. */
+/* A stop of the job lets an instance choose again, and so does a scale-down that removes or
+ * renames it. One that is on trial with another volume of the same name may return to its old one.
+ */
 static bool is_released(const struct snap *snap, const struct allocation *x)
 {
     const struct job *j = x ? state_get_job(snap, x->ns, x->job_id) : NULL;
-    return !j || j->stop || state_home_beside_namesake(snap, x) ||
-           (alloc_name_index(x->name) >= job_find_group(j, "g")->count && !alloc_has_left(x));
+    if (!j || j->stop || state_home_beside_namesake(snap, x))
+        return true;
+    const int64_t count = job_find_group(j, "g")->count;
+    return alloc_name_index(x->name) >= count &&
+           (!alloc_has_left(x) || count < job_find_group(x->job, "g")->count);
 }
 
 static void follow_record(struct world *w, const struct snap *snap, const struct volume *v,
@@ -154,8 +158,9 @@ static void follow_record(struct world *w, const struct snap *snap, const struct
     if (v && !uuid_eq(&v->node_id, &d->node_id))
         note_left_users(w, snap, d);
     d->node_id = v ? v->node_id : (struct uuid){};
+    const bool is_given_up = !v && (d->is_doomed || d->is_deleted || d->orphaned_at);
     for (size_t i = d->left_users.n; i-- > 0;)
-        if (!v || is_released(snap, state_get_alloc(snap, &d->left_users.items[i])))
+        if (is_given_up || is_released(snap, state_get_alloc(snap, &d->left_users.items[i])))
             d->left_users.items[i] = d->left_users.items[--d->left_users.n];
 }
 

@@ -932,6 +932,26 @@ static void a_drain_lets_go_of_a_volume_that_cannot_move(void **state)
     }
 }
 
+/* The first instance takes the volume that has arrived on node 2, and frees that of node 1. */
+static void an_instance_that_is_scaled_away_during_a_copy_waits_for_no_volume(void **state)
+{
+    add_service_with_namesake();
+    const struct uuid first = newest_alloc("web")->id;
+    start("web", "", DB "count = 2", 10);
+    faults.transfers_hang = true;
+    DRAIN(3, 0);
+    start("web", "", DB, 10);
+    end_transfer();
+    run_for(60);
+    set_eligibility(1, NODE_INELIGIBLE);
+    stop_alloc(&first);
+    run_for(60);
+    assert_string_equal(nodes_of("web"), "2");
+    set_eligibility(1, NODE_ELIGIBLE);
+    start("web", "", DB "count = 2", 10);
+    assert_string_equal(nodes_of("web"), "12");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -983,6 +1003,7 @@ int main(void)
         MOVE_TEST(a_displaced_instance_that_has_failed_makes_way_in_a_scale_down),
         MOVE_TEST(a_drain_holds_a_volume_before_its_move_is_planned),
         MOVE_TEST(a_drain_lets_go_of_a_volume_that_cannot_move),
+        MOVE_TEST(an_instance_that_is_scaled_away_during_a_copy_waits_for_no_volume),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -813,12 +813,10 @@ static void a_volume_that_was_created_again_takes_the_name(void **state)
 }
 
 /* The volume has moved to node 3, and another one of its name has come to node 1. */
-static void a_claimed_volume_whose_name_was_taken_waits_for_a_silent_node(void **state)
+static void find_volume_whose_name_was_taken(struct srv *x)
 {
-    struct srv *x = *state;
     const struct uuid id = ID;
     node.act = describe;
-    add_sticky_user(x);
     restore(x);
     holds(x, 1, (struct held){LATEST, .id = 2});
     lacks(x, 2);
@@ -828,8 +826,21 @@ static void a_claimed_volume_whose_name_was_taken_waits_for_a_silent_node(void *
     holds(x, 3, (struct held){LATER});
     run(x);
     assert_usable_on(x, 3);
-    assert_int_equal(snap_count(fx_snap(x->f), TABLE_VOLUME_CLAIMS), 1);
     assert_int_equal(snap_count(fx_snap(x->f), TABLE_VOLUMES), 2);
+}
+
+static void a_claimed_volume_whose_name_was_taken_waits_for_a_silent_node(void **state)
+{
+    struct srv *x = *state;
+    add_sticky_user(x);
+    find_volume_whose_name_was_taken(x);
+    assert_int_equal(snap_count(fx_snap(x->f), TABLE_VOLUME_CLAIMS), 1);
+}
+
+static void a_used_volume_whose_name_was_taken_waits_for_a_silent_node(void **state)
+{
+    add_user(*state, 1, "db", ALLOC_RUNNING);
+    find_volume_whose_name_was_taken(*state);
 }
 
 static void a_volume_that_was_replaced_before_the_snapshot_is_not_adopted(void **state)
@@ -997,6 +1008,7 @@ int main(void)
         TEST(a_deleted_volume_is_forgotten_once_all_nodes_have_reported),
         TEST(a_volume_that_was_created_again_takes_the_name),
         TEST(a_claimed_volume_whose_name_was_taken_waits_for_a_silent_node),
+        TEST(a_used_volume_whose_name_was_taken_waits_for_a_silent_node),
         TEST(a_volume_that_was_replaced_before_the_snapshot_is_not_adopted),
         TEST(a_volume_is_adopted_although_another_one_gets_a_conflict),
         TEST(register_adopts_a_forgotten_volume_of_its_own_namespace),
