@@ -43,6 +43,7 @@ struct volume {
     /* These allocations of services have used it on nodes that it has left since, and were the last
      * of their instances at that time. Not in Nomad. */
     struct uuids former_users;
+    uint64_t moved_index; /* It last changed its node at this log index, or 0. Not in Nomad. */
     /* The last error of the unfinished operation, and the time of its first consecutive failure.
      * `failed_node` is the target of a move that was abandoned. Not in Nomad. */
     const char *failure;
@@ -131,7 +132,10 @@ extern const struct schema volume_capability_schema, volume_snapshot_schema, vol
         F(30, AT returned_at, "ReturnTime", NULL, FT_INT, CHG_NONE, .flags = FF_SERVER | FF_OMIT), \
         F(31, AT former_users, "FormerUserIDs", NULL, FT_UUIDS, CHG_NONE,                          \
           .flags = FF_SERVER | FF_OMIT | FF_LOCAL),                                                \
-        F(32, AT kept_on, "KeptOnNodeIDs", NULL, FT_UUIDS, CHG_NONE, .flags = FF_SERVER | FF_OMIT)
+        F(32, AT kept_on, "KeptOnNodeIDs", NULL, FT_UUIDS, CHG_NONE,                               \
+          .flags = FF_SERVER | FF_OMIT),                                                           \
+        F(33, AT moved_index, "MovedIndex", NULL, FT_UINT, CHG_NONE,                               \
+          .flags = FF_SERVER | FF_OMIT | FF_LOCAL)
 
 #define VOLUME_CAPACITY_MAX (INT64_C(8) << 50)
 /* A node with this attribute calls HostVolume.CheckMove before it sends the data of a volume. */

@@ -42,18 +42,17 @@ static bool is_in_doubt(const struct volume *volume)
     return volume->unconfirmed || !isempty(volume->conflict);
 }
 
-/* After a restore, a volume that has come since can be recorded beside the one of the snapshot. */
+/* A volume that has come to the node since the allocation did is another one. */
 static const struct volume *find_recorded_beside(const struct snap *v, const struct allocation *x,
                                                  const char *name)
 {
-    const struct volume *found = NULL;
     struct state_iter it;
     state_volumes_by_node(&it, v, &x->node_id);
     for (const struct volume *volume; (volume = state_next(&it));)
         if (streq(volume->name, name) && streq(volume->ns, x->ns) &&
-            !streq(volume->unfinished, VOLUME_MOVE) && (!found || is_in_doubt(volume)))
-            found = volume;
-    return found;
+            !streq(volume->unfinished, VOLUME_MOVE) && volume->moved_index < x->create_index)
+            return volume;
+    return NULL;
 }
 
 /* A volume that has left before MOVE_FORMAT lists no former users, but its old copy is offered. */
@@ -63,7 +62,10 @@ static const struct volume *find_offered_beside(const struct snap *v, const stru
     const struct node *n = state_get_node(v, &x->node_id);
     const struct host_volume *offer = n ? omap_get(&n->host_volumes, name) : NULL;
     const struct volume *volume = offer ? state_get_volume(v, &offer->id) : NULL;
-    return volume && streq(volume->ns, x->ns) ? volume : NULL;
+    if (!volume || volume->moved_index || !streq(volume->ns, x->ns))
+        return NULL;
+    return uuid_eq(&volume->from_node, &n->id) || volume_has_copy_on(volume, &n->id) ? volume
+                                                                                     : NULL;
 }
 
 /* Returns the dynamic volume of that name that the allocation has mounted, wherever it is now. */
@@ -259,6 +261,57 @@ struct volume_tie state_volume_tie(const struct snap *v, const struct job *j, co
     const bool is_bound = is_held_by_move(v, x, own) || is_displaced(v, x, own);
     const bool is_provisional = !is_bound && awaits_plan_of_drain(v, x, own);
     return (struct volume_tie){own, is_bound || is_provisional, is_provisional};
+}
+
+/* Returns whether a displaced instance waits for the volume, and could not write to it beside that
+ * request. */
+static bool is_kept_for_writer(const struct snap *v, const struct volume *volume,
+                               const struct volume_request *q)
+{
+    for (size_t i = 0; !q->read_only && i < volume->former_users.n; i++) {
+        const struct allocation *x = state_get_alloc(v, &volume->former_users.items[i]);
+        const struct volume_request *own = x ? volume_use_of(x, volume->name) : NULL;
+        if (!own || own->read_only || !(volume_is_exclusive(q) || volume_is_exclusive(own)))
+            continue;
+        const bool waits = alloc_terminal(x) ? awaits_own_volume(v, x, volume)
+                                             : is_last_user(v, x) && is_displaced(v, x, volume);
+        if (waits && !is_trying_namesake(v, x))
+            return true;
+    }
+    return false;
+}
+
+const char *state_why_volume_bars(const struct snap *v, const struct volume *volume,
+                                  const struct job *j, const char *instance,
+                                  const struct volume_request *q)
+{
+    if (!volume)
+        return NULL;
+    if (snap_count(v, TABLE_MOVES) && state_move_bars_user(v, volume, j, instance))
+        return "is being moved";
+    if (job_runs_everywhere(j) || !is_kept_for_writer(v, volume, q))
+        return NULL;
+    const struct volume *own =
+        instance ? state_volume_tie(v, j, instance, volume->name).volume : NULL;
+    return own == volume ? NULL : "is kept for the instance that has last used it";
+}
+
+bool state_change_may_free_volumes(const struct store_change *c)
+{
+    const void *old = state_data(c->old), *now = state_data(c->now);
+    if (c->table == TABLE_MOVES)
+        return move_may_free_volumes(old, now);
+    if (c->table == TABLE_NODES)
+        return drain_may_free_volumes(old, now);
+    const struct job *was = c->table == TABLE_JOBS ? old : NULL, *is = now;
+    if (!was || was->type != JOB_SERVICE || (is && is->version == was->version))
+        return false;
+    OBJS_FOR (const struct task_group, g, was->task_groups) {
+        const struct task_group *next = is && !is->stop ? job_find_group(is, g->name) : NULL;
+        if (group_has_host_volume(g) && (!next || next->count < g->count))
+            return true;
+    }
+    return false;
 }
 
 bool state_job_is_tied_to(const struct snap *v, const struct job *j, const struct volume *volume)

@@ -18,6 +18,13 @@ struct volume_tie {
 };
 struct volume_tie state_volume_tie(const struct snap *v, const struct job *j, const char *instance,
                                    const char *name);
+/* Returns why the volume, which may be NULL, is kept from this request of the job, or NULL. A move
+ * can do that, and so can a displaced instance. `instance` is NULL for one without a tie. */
+const char *state_why_volume_bars(const struct snap *v, const struct volume *volume,
+                                  const struct job *j, const char *instance,
+                                  const struct volume_request *q);
+/* Returns whether the change may end a binding tie or a bar, and so help a placement that waits. */
+bool state_change_may_free_volumes(const struct store_change *c);
 bool state_job_is_tied_to(const struct snap *v, const struct job *j, const struct volume *volume);
 /* Returns whether the job's instances can differ in the volumes that they prefer or may use. */
 bool state_job_may_have_ties(const struct snap *v, const struct job *j);

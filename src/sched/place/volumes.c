@@ -213,21 +213,14 @@ const char *volumes_refusal(const struct snap *snap, const struct node *n, const
     return dynamic_refusal(v, demand);
 }
 
-static bool is_moving(const struct ledger *l, const struct node *n, const struct volume_demand *d)
-{
-    const struct volume *v = !d->arriving && snap_count(l->snap, TABLE_MOVES)
-                                 ? state_volume_on(l->snap, n, d->name)
-                                 : NULL;
-    return v && state_move_bars_user(l->snap, v, d->job, d->instance);
-}
-
 struct volume_conflict volumes_conflict(const struct ledger *l, const struct node *n,
                                         const char *ns, const struct volume_demand *demand,
                                         const struct uuid *replaced)
 {
-    const char *why = volumes_refusal(l->snap, n, ns, demand)
-                          ?: is_moving(l, n, demand) ? "is being moved"
-                                                     : NULL;
+    const struct volume *v = demand->arriving ? NULL : state_volume_on(l->snap, n, demand->name);
+    const char *why =
+        volumes_refusal(l->snap, n, ns, demand)
+            ?: state_why_volume_bars(l->snap, v, demand->job, demand->instance, demand->q);
     const struct volume_writer *w =
         why || !replaced ? NULL : other_writer(&l->volumes, n, demand, replaced);
     if (w)

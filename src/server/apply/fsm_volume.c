@@ -268,12 +268,15 @@ void fsm_judge_old_copies(struct fsm_apply *f, const struct move *m)
 }
 
 /* Whatever takes a volume from its node, the instances that have last used it there stay tied to it
- * (state/volume_ties.h). Servers that cannot read MOVE_FORMAT would drop the list. */
+ * (state/volume_ties.h). Servers that cannot read MOVE_FORMAT would drop both fields. */
 static void update_former_users(struct fsm_apply *f, const struct volume *old, struct volume *v)
 {
     v->former_users = old ? old->former_users : (struct uuids){0};
-    if (old && !uuid_eq(&old->node_id, &v->node_id) && f->cmd->version >= MOVE_FORMAT &&
-        state_list_former_users(f->snap, old, f->arena, &v->former_users) < 0)
+    v->moved_index = old ? old->moved_index : 0;
+    if (!old || uuid_eq(&old->node_id, &v->node_id) || f->cmd->version < MOVE_FORMAT)
+        return;
+    v->moved_index = f->result->index;
+    if (state_list_former_users(f->snap, old, f->arena, &v->former_users) < 0)
         abort();
 }
 

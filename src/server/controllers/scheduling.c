@@ -8,6 +8,7 @@
 #include "server/apply/fsm_volumes.h"
 #include "model/resize.h"
 #include "server/controllers/scheduling_parts.h"
+#include "state/volume_ties.h"
 
 void scheduling_landed(struct scheduling *s)
 {
@@ -228,8 +229,7 @@ static const char *class_of_room(const struct store_change *c, const struct snap
 {
     if (c->table == TABLE_SCHEDULER_CONFIG) /* Every queue tries a class that it does not know. */
         return scheduler_preempts(state_scheduler_config(snap)) ? "" : NULL;
-    if (may_free_csi_volume(c) ||
-        (c->table == TABLE_MOVES && move_may_free_volumes(state_data(c->old), state_data(c->now))))
+    if (may_free_csi_volume(c) || state_change_may_free_volumes(c))
         return "";
     if (c->table == TABLE_VOLUMES || c->table == TABLE_VOLUME_CLAIMS)
         return class_of_volume(c, snap);
@@ -243,7 +243,7 @@ static const char *class_of_room(const struct store_change *c, const struct snap
     if (c->table == TABLE_NODES) {
         const struct node *old = state_data(c->old), *now = state_data(c->now);
         if (!now || !node_is_ready(now))
-            return drain_may_free_volumes(old, now) ? "" : NULL;
+            return NULL;
         if (old && node_is_ready(old) && streq(old->computed_class, now->computed_class) &&
             !fsm_node_differs_within_class(old, now) && nodes_have_same_volumes(old, now))
             return NULL;

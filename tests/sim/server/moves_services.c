@@ -184,7 +184,8 @@ void moves_check_failed_starts(const struct host *h, const struct snap *snap)
         world_fail(h->w, "moves: %s has failed on its new node, and does not return", x->name);
 }
 
-/* An instance that has not run since its volume has left waits for that volume. */
+/* An instance that has not run since its volume has left waits for that volume, and no other writer
+ * gets it. */
 static bool is_claimed_elsewhere(const struct snap *snap, const struct host *h, const struct job *j,
                                  const char *instance)
 {
@@ -193,7 +194,10 @@ static bool is_claimed_elsewhere(const struct snap *snap, const struct host *h, 
     for (size_t i = 0; i < requests->n; i++) {
         const char *name = volume_source(a, requests->items[i].value, instance);
         const struct volume_tie tie = state_volume_tie(snap, j, instance, name);
-        if (tie.is_binding && !uuid_eq(&tie.volume->node_id, &h->id))
+        const struct volume *there = state_volume_on(snap, state_get_node(snap, &h->id), name);
+        const char *bar = state_why_volume_bars(snap, there, j, instance, requests->items[i].value);
+        if ((tie.is_binding && !uuid_eq(&tie.volume->node_id, &h->id)) ||
+            has_prefix(nonull(bar), "is kept"))
             return true;
     }
     return false;

@@ -952,6 +952,60 @@ static void an_instance_that_is_scaled_away_during_a_copy_waits_for_no_volume(vo
     assert_string_equal(nodes_of("web"), "12");
 }
 
+/* Since the snapshot, the volume of "web" has been deleted, and that of "other" has come to its
+ * node. */
+static void a_restore_gives_no_service_the_volume_that_another_has_brought(void **state)
+{
+    static const char *const groups[] = {DB, MOUNT_AS(VOLUME_SINGLE_WRITER, "db", "sticky = true")};
+    for (size_t i = 0; i < ARRAY_LEN(groups); i++, move_cluster_reset(state)) {
+        const struct uuid deleted = add_volume("db", 1)->id, first = fx_id('n', 1),
+                          second = fx_id('n', 2);
+        start("web", "", groups[i], 10);
+        add_mover_node(2);
+        const struct uuid brought = add_volume("db", 2)->id;
+        start("other", "", groups[i], 10);
+        add_mover_node(3);
+        restore_snapshot();
+        offer_volume(&second, "db", NULL);
+        offer_volume(&first, "db", &brought);
+        forget_volume(&deleted);
+        pause_scheduler(true);
+        locate_volume("db", 1);
+        send_report(report_of("web", ALLOC_COMPLETE, "Started,Killed", 1));
+        pause_scheduler(false);
+        start("web", "", groups[i], 10); /* The fixture's correction brings no evaluation. */
+        start("other", "", groups[i], 10);
+        run_for(60);
+        assert_string_equal(nodes_of("other"), "1");
+        assert_string_equal(nodes_of("web"), "");
+        add_volume("db", 3);
+        run_for(60);
+        assert_string_equal(nodes_of("web"), "3");
+    }
+}
+
+/* The volume is found on node 2, which has no room left for its user. */
+static void a_volume_is_kept_for_a_displaced_writer_until_that_is_stopped(void **state)
+{
+    add_volume("db", 1);
+    start("web", "", DB, 600);
+    add_mover_node(2);
+    restore_snapshot();
+    start("holder", ON_NODE(2), "", 600);
+    offer_volume(
+        (struct uuid[]){fx_id('n', 2)}, "db",
+        &state_volume_on(fx_snap(cluster.f),
+                         state_get_node(fx_snap(cluster.f), (struct uuid[]){fx_id('n', 1)}), "db")
+             ->id);
+    locate_volume("db", 2);
+    start("web", "", DB, 600);
+    start("rival", "", DB, 10);
+    assert_string_equal(nodes_of("rival"), "");
+    stop_job("web", false);
+    run_for(10);
+    assert_string_equal(nodes_of("rival"), "2");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1004,6 +1058,8 @@ int main(void)
         MOVE_TEST(a_drain_holds_a_volume_before_its_move_is_planned),
         MOVE_TEST(a_drain_lets_go_of_a_volume_that_cannot_move),
         MOVE_TEST(an_instance_that_is_scaled_away_during_a_copy_waits_for_no_volume),
+        MOVE_TEST(a_restore_gives_no_service_the_volume_that_another_has_brought),
+        MOVE_TEST(a_volume_is_kept_for_a_displaced_writer_until_that_is_stopped),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
