@@ -281,19 +281,23 @@ static bool is_kept_for_writer(const struct snap *v, const struct volume *volume
     return false;
 }
 
+bool state_volume_is_kept_from(const struct snap *v, const struct volume *volume,
+                               const struct job *j, const char *instance,
+                               const struct volume_request *q)
+{
+    return q && !job_runs_everywhere(j) && is_kept_for_writer(v, volume, q) &&
+           !(instance && state_volume_tie(v, j, instance, volume->name).volume == volume);
+}
+
 const char *state_why_volume_bars(const struct snap *v, const struct volume *volume,
                                   const struct job *j, const char *instance,
                                   const struct volume_request *q)
 {
-    if (!volume)
-        return NULL;
-    if (snap_count(v, TABLE_MOVES) && state_move_bars_user(v, volume, j, instance))
+    if (volume && snap_count(v, TABLE_MOVES) && state_move_bars_user(v, volume, j, instance))
         return "is being moved";
-    if (job_runs_everywhere(j) || !is_kept_for_writer(v, volume, q))
-        return NULL;
-    const struct volume *own =
-        instance ? state_volume_tie(v, j, instance, volume->name).volume : NULL;
-    return own == volume ? NULL : "is kept for the instance that has last used it";
+    return volume && state_volume_is_kept_from(v, volume, j, instance, q)
+               ? "is kept for the instance that has last used it"
+               : NULL;
 }
 
 bool state_change_may_free_volumes(const struct store_change *c)
@@ -323,6 +327,25 @@ bool state_job_is_tied_to(const struct snap *v, const struct job *j, const struc
         if (is_last_user_of(v, x, volume))
             return true;
     return false;
+}
+
+bool state_group_shares_volumes(const struct snap *v, const struct job *j,
+                                const struct task_group *g, const struct uuid *node_id)
+{
+    struct state_iter it;
+    for (size_t i = 0; i < g->volumes.n; i++) {
+        const struct volume_request *q = g->volumes.items[i].value;
+        if (q->per_alloc && !volume_is_csi(q))
+            return false;
+    }
+    state_claims_by_job(&it, v, j->ns, j->id);
+    for (const struct volume_claim *c; (c = state_next(&it));) {
+        const struct volume *claimed = state_get_volume(v, &c->volume_id);
+        if (streq(c->task_group, g->name) && alloc_name_index(c->alloc_name) < g->count &&
+            claimed && !uuid_eq(&claimed->node_id, node_id))
+            return false;
+    }
+    return true;
 }
 
 bool state_job_may_have_ties(const struct snap *v, const struct job *j)

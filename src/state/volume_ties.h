@@ -18,14 +18,22 @@ struct volume_tie {
 };
 struct volume_tie state_volume_tie(const struct snap *v, const struct job *j, const char *instance,
                                    const char *name);
-/* Returns why the volume, which may be NULL, is kept from this request of the job, or NULL. A move
- * can do that, and so can a displaced instance. `instance` is NULL for one without a tie. */
+/* Returns whether the request, which may be NULL, would keep a displaced instance from its own
+ * volume. `instance` is NULL for one without a tie. */
+bool state_volume_is_kept_from(const struct snap *v, const struct volume *volume,
+                               const struct job *j, const char *instance,
+                               const struct volume_request *q);
+/* Returns why that or a move bars the request from the volume, which may be NULL, or else NULL. */
 const char *state_why_volume_bars(const struct snap *v, const struct volume *volume,
                                   const struct job *j, const char *instance,
                                   const struct volume_request *q);
 /* Returns whether the change may end a binding tie or a bar, and so help a placement that waits. */
 bool state_change_may_free_volumes(const struct store_change *c);
 bool state_job_is_tied_to(const struct snap *v, const struct job *j, const struct volume *volume);
+/* Returns whether each instance of the group would use the same host volumes of that node, because
+ * neither its index nor a claim selects others. */
+bool state_group_shares_volumes(const struct snap *v, const struct job *j,
+                                const struct task_group *g, const struct uuid *node_id);
 /* Returns whether the job's instances can differ in the volumes that they prefer or may use. */
 bool state_job_may_have_ties(const struct snap *v, const struct job *j);
 

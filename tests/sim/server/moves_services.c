@@ -195,9 +195,9 @@ static bool is_claimed_elsewhere(const struct snap *snap, const struct host *h, 
         const char *name = volume_source(a, requests->items[i].value, instance);
         const struct volume_tie tie = state_volume_tie(snap, j, instance, name);
         const struct volume *there = state_volume_on(snap, state_get_node(snap, &h->id), name);
-        const char *bar = state_why_volume_bars(snap, there, j, instance, requests->items[i].value);
         if ((tie.is_binding && !uuid_eq(&tie.volume->node_id, &h->id)) ||
-            has_prefix(nonull(bar), "is kept"))
+            (there &&
+             state_volume_is_kept_from(snap, there, j, instance, requests->items[i].value)))
             return true;
     }
     return false;

@@ -964,7 +964,6 @@ static void a_restore_gives_no_service_the_volume_that_another_has_brought(void 
         add_mover_node(2);
         const struct uuid brought = add_volume("db", 2)->id;
         start("other", "", groups[i], 10);
-        add_mover_node(3);
         restore_snapshot();
         offer_volume(&second, "db", NULL);
         offer_volume(&first, "db", &brought);
@@ -978,9 +977,6 @@ static void a_restore_gives_no_service_the_volume_that_another_has_brought(void 
         run_for(60);
         assert_string_equal(nodes_of("other"), "1");
         assert_string_equal(nodes_of("web"), "");
-        add_volume("db", 3);
-        run_for(60);
-        assert_string_equal(nodes_of("web"), "3");
     }
 }
 
@@ -1004,6 +1000,27 @@ static void a_volume_is_kept_for_a_displaced_writer_until_that_is_stopped(void *
     stop_job("web", false);
     run_for(10);
     assert_string_equal(nodes_of("rival"), "2");
+}
+
+/* The first instance has lost its node. The volume of the second is found on a draining one. */
+static void a_drain_starts_the_displaced_instance_on_its_volume(void **state)
+{
+    const struct uuid lost = add_volume("db", 1)->id, found = fx_id('n', 3);
+    start("web", "", DB, 10);
+    add_mover_node(2);
+    const struct uuid own = add_volume("db", 2)->id;
+    start("web", "", DB "count = 2", 10);
+    add_mover_node(3);
+    set_node_down(1);
+    forget_volume(&lost);
+    restore_snapshot();
+    set_node_down(2);
+    offer_volume(&found, "db", &own);
+    DRAIN(3, 0);
+    locate_volume("db", 3);
+    run_for(30);
+    assert_string_equal(nodes_of("web"), "3");
+    assert_string_equal(newest_alloc("web")->name, "web.g[1]");
 }
 
 int main(void)
@@ -1060,6 +1077,7 @@ int main(void)
         MOVE_TEST(an_instance_that_is_scaled_away_during_a_copy_waits_for_no_volume),
         MOVE_TEST(a_restore_gives_no_service_the_volume_that_another_has_brought),
         MOVE_TEST(a_volume_is_kept_for_a_displaced_writer_until_that_is_stopped),
+        MOVE_TEST(a_drain_starts_the_displaced_instance_on_its_volume),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -968,6 +968,22 @@ static void a_collection_does_not_take_the_fallback_of_a_system_job_away(void **
     assert_non_null(strchr(nodes_of("agent"), '2'));
 }
 
+/* The index of the new instance selects its disk or its claim, but not its volume. */
+static void a_new_instance_with_local_data_counts_against_the_limit(void **state)
+{
+    static const char *const groups[] = {MOUNT("db") MIGRATING_DISK,
+                                         MOUNT_AS(VOLUME_MULTI_WRITER, "db", "sticky = true")};
+    for (size_t i = 0; i < ARRAY_LEN(groups); i++, move_cluster_reset(state)) {
+        add_volume("db", 1);
+        start("db", "", groups[i], 10);
+        set_eligibility(1, NODE_INELIGIBLE);
+        start("db", "", arena_printf(cluster.f->a, "%scount = 2", groups[i]), 10);
+        add_mover_node(2);
+        DRAIN(1, 0);
+        assert_kept("db", "1", MOVE_WAIT_TOGETHER);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1033,6 +1049,7 @@ int main(void)
         MOVE_TEST(a_move_whose_replacement_has_failed_is_not_done),
         MOVE_TEST(a_transfer_that_began_without_records_of_moves_is_finished),
         MOVE_TEST(a_collection_does_not_take_the_fallback_of_a_system_job_away),
+        MOVE_TEST(a_new_instance_with_local_data_counts_against_the_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

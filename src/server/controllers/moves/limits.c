@@ -4,7 +4,6 @@
 #include "model/move_text.h"
 #include "sched/place/placer.h"
 #include "sched/reconcile/reconcile.h"
-#include "sched/rules/resources.h"
 #include "server/apply/fsm_namespace.h"
 #include "server/controllers/rebalance.h"
 
@@ -161,7 +160,8 @@ const char *limit_find_excess(struct move_pass *p, const struct active_move *am,
         /* If the whole group is on the volumes, its missing instances wait for them too. */
         const struct group_limit *g = spec && am->m.volumes.n ? limit_of(p, x) : NULL;
         const struct job_facts *f = job_facts_of(p, x->job);
-        if (g && g->occupied <= count && !group_is_indexed(spec) &&
+        if (g && g->occupied <= count &&
+            state_group_shares_volumes(p->snap, x->job, spec, &am->m.source_id) &&
             (is_stuck || (!f->is_evaluated && !f->has_moving_alloc)))
             count = MAX(count, g->count.count);
         if (count > limit)

@@ -3,7 +3,6 @@
  * mounts y and z, then all five form one move. A volume without such an instance moves if a job
  * that may run again names it. */
 #include "sched/rules/feasible.h"
-#include "sched/rules/resources.h"
 #include "server/apply/fsm_volumes.h"
 #include "server/controllers/moves/features.h"
 #include "server/controllers/moves/limits.h"
@@ -186,14 +185,18 @@ static void scan_request(struct survey *s, const struct job *j, const struct tas
                     : index;
     const bool is_waiting =
         j->type == JOB_SERVICE && index < g->count && job_facts_of(p, j)->is_waiting;
+    const bool is_shared = is_waiting && state_group_shares_volumes(p->snap, j, g, &s->n->id);
     const char *name;
-    do /* Unless the index selects the volume, any instance that waits will take it. */
+    const struct volume *v = u->outlook.volume;
+    bool takes_it;
+    do { /* Unless the index selects the volume, any instance that waits will take it. */
         name = pass_require(p, alloc_name_of(p->a, j->id, g->name, index));
-    while (name && is_waiting && !group_is_indexed(g) && ++index < g->count &&
-           job_alloc_named(p, j, name));
+        takes_it = name && is_waiting && !job_alloc_named(p, j, name) &&
+                   !state_volume_is_kept_from(p->snap, v, j, name, group_request_for(g, v->name));
+    } while (name && is_shared && !takes_it && ++index < g->count);
     struct use *set = name ? join_volumes(s, NULL, j, g, name) : NULL;
     const struct move_instance i = {j->id, g->name, name, j->create_index,
-                                    .is_idle = !set || !is_waiting || job_alloc_named(p, j, name)};
+                                    .is_idle = !set || !takes_it};
     if (set && (s->n_used > n_used || (is_owed && !i.is_idle)))
         add_user(s, set, arena_memdup(p->a, &i, sizeof(i)));
     else if (is_missed && !i.is_idle)
