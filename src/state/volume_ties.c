@@ -2,16 +2,30 @@
 #include "state/volume_ties.h"
 
 #include "model/migration.h"
+#include "state/instances.h"
 #include "state/state_impl.h"
 
 /* --- an instance's own volume --- */
 
-static const struct allocation *newer_of(const struct allocation *last, const struct allocation *x)
+/* A promoted canary can be older than the allocation whose place it has taken. */
+static int rank_as_user(const struct snap *v, const struct allocation *x)
 {
-    return !last || x->create_index > last->create_index ? x : last;
+    if (!alloc_terminal(x))
+        return 2;
+    const struct instance *i = state_instance_of(v, x);
+    return i && uuid_eq(&i->alloc_id, &x->id);
 }
 
-/* Returns the instance's newest allocation with host volumes, even if its job was purged since. A
+static const struct allocation *later_of(const struct snap *v, const struct allocation *last,
+                                         const struct allocation *x)
+{
+    if (!last)
+        return x;
+    const int lead = rank_as_user(v, x) - rank_as_user(v, last);
+    return lead > 0 || (lead == 0 && x->create_index > last->create_index) ? x : last;
+}
+
+/* Returns the instance's last allocation with host volumes, even if its job was purged since. A
  * group that was renamed continues from the one that `j`, which may be NULL, lacks. */
 static const struct allocation *find_last_user(const struct snap *v, const char *ns,
                                                const char *job_id, const char *instance,
@@ -25,9 +39,9 @@ static const struct allocation *find_last_user(const struct snap *v, const char 
         if (alloc_is_canary(x) || alloc_stop_reason(x) == STOP_RECONNECTED)
             continue;
         if (streq(x->name, instance))
-            last = newer_of(last, x);
+            last = later_of(v, last, x);
         else if (j && !job_find_group(j, x->task_group))
-            of_removed_group = newer_of(of_removed_group, x);
+            of_removed_group = later_of(v, of_removed_group, x);
     }
     return last ?: of_removed_group;
 }

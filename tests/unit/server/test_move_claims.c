@@ -1023,6 +1023,27 @@ static void a_drain_starts_the_displaced_instance_on_its_volume(void **state)
     assert_string_equal(newest_alloc("web")->name, "web.g[1]");
 }
 
+/* The old version is replaced on node 1 while the canary runs on node 3, so it is the newer one. */
+static void a_promoted_canary_decides_which_volume_its_instance_has(void **state)
+{
+    for (int is_stopped = 0; is_stopped < 2; is_stopped++, move_cluster_reset(state)) {
+        add_service_with_namesake();
+        const struct uuid old = newest_alloc("web")->id;
+        start("web", "", DB "update { canary = 1 }\n", 20);
+        stop_alloc(&old);
+        run_for(30);
+        assert_string_equal(nodes_of("web"), "13");
+        promote_canaries();
+        run_for(60);
+        assert_string_equal(nodes_of("web"), "3");
+        if (is_stopped)
+            stop_job("web", false);
+        run_for(10);
+        start("web", "", DB, 30);
+        assert_string_equal(nodes_of("web"), "3");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1078,6 +1099,7 @@ int main(void)
         MOVE_TEST(a_restore_gives_no_service_the_volume_that_another_has_brought),
         MOVE_TEST(a_volume_is_kept_for_a_displaced_writer_until_that_is_stopped),
         MOVE_TEST(a_drain_starts_the_displaced_instance_on_its_volume),
+        MOVE_TEST(a_promoted_canary_decides_which_volume_its_instance_has),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
