@@ -412,7 +412,7 @@ bool state_move_keeps_name(const struct snap *v, const struct allocation *x,
         return state_awaits_volumes(v, x);
     state_iter_all(&it, v, TABLE_MOVES);
     for (const struct move *m; (m = state_next(&it));)
-        if ((!move_has_ended(m) || m->keeps_home) &&
+        if ((!move_has_ended(m) || m->keeps_home || m->claims_volumes) &&
             move_has_instance(m, x->job_create_index, x->name))
             return true;
     return alloc_has_left(x) && has_own_volume(v, x, is_displaced);

@@ -3,6 +3,7 @@
 #include "model/migration.h"
 #include "model/move_text.h"
 #include "model/volume_size.h"
+#include "state/volume_ties.h"
 #include "tests/unit/server/move_cluster.h"
 
 /* Node 3 has an empty volume of the same name. */
@@ -1044,6 +1045,29 @@ static void a_promoted_canary_decides_which_volume_its_instance_has(void **state
     }
 }
 
+/* Under another name, its replacement would have no tie. */
+static void an_instance_beyond_the_count_keeps_its_name_while_a_move_claims_its_volume(void **state)
+{
+    add_service_with_namesake();
+    faults.pending_on_node_2 = "web";
+    DRAIN(1, .deadline = 3 * NSEC_MIN);
+    fail_replacement();
+    run_for(30 * 60);
+    struct move claimer = *move_of("web");
+    struct move_instance second = *(struct move_instance *)claimer.instances.items[0];
+    assert_true(claimer.claims_volumes && move_has_ended(&claimer) && !claimer.keeps_home);
+    second.name = "web.g[1]";
+    claimer.instances = (struct objs){(void *[]){&second}, 1};
+    controller_pause(true);
+    state_begin(cluster.f->st, cluster.f->index = ++cluster.v.index, 0);
+    state_upsert_move(cluster.f->st, &claimer);
+    state_commit(cluster.f->st);
+    struct allocation x = *newest_alloc("web");
+    x.name = second.name;
+    assert_true(state_move_keeps_name(fx_snap(cluster.f), &x, x.job->task_groups.items[0]));
+    controller_pause(false);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1100,6 +1124,7 @@ int main(void)
         MOVE_TEST(a_volume_is_kept_for_a_displaced_writer_until_that_is_stopped),
         MOVE_TEST(a_drain_starts_the_displaced_instance_on_its_volume),
         MOVE_TEST(a_promoted_canary_decides_which_volume_its_instance_has),
+        MOVE_TEST(an_instance_beyond_the_count_keeps_its_name_while_a_move_claims_its_volume),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
